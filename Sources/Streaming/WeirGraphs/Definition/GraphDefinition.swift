@@ -26,6 +26,8 @@ struct GraphDefinition {
   /// Whether all of its outputs drop repeated rows.
   var hasKeyedOutputs: Bool { steps.allSatisfy { $0.isKeyed || ![.buffer, .sink].contains($0.method.role) } }
 
+  var replicatedOutputs: [GraphStep] { steps.filter { $0.method.isReplicated && !$0.inputs.isEmpty } }
+
   /// The keyed stream tables that get the results of a step without another engine in between.
   @inline(never)
   func keyedTables(after producer: Int) -> [GraphStep] {
@@ -96,23 +98,16 @@ struct GraphDefinition {
   }
 
   /// - Throws: `.value` if rows would come back to a table from which they were read.
-  func requireNoCycle() throws {
-    for start in steps.indices where steps[start].isSubscribed {
-      var pending: [Int] = consumers(of: start).map(\.index)
-      var seen: Set<Int> = []
-      while let index = pending.popLast() {
-        guard seen.insert(index).inserted else { continue }
-        guard let table = steps[index].table else {
-          if steps[index].method.role != .sink { pending += consumers(of: index).map(\.index) }
-          continue
-        }
-        try steps[index].explaining(of: name) {
-          guard table != steps[start].table else { throw KernelError.value("it writes to a table that feeds it") }
-        }
-        for reader in steps.indices where steps[reader].isSubscribed && steps[reader].table == table {
-          pending += consumers(of: reader).map(\.index)
-        }
-      }
+  func requireNoCycle(_ edges: StepEdges) throws {
+    for (source, target) in flows(edges) where steps[source].table == steps[target].table {
+      try steps[target].explaining(of: name) { throw KernelError.value("it writes to a table that feeds it") }
+    }
+  }
+
+  /// The pairs of a step that reads a table, and a step that writes these rows to a table.
+  func flows(_ edges: StepEdges) -> [(source: Int, target: Int)] {
+    steps.indices.filter { steps[$0].isSubscribed }.flatMap { source in
+      edges.reached(from: consumers(of: source)).filter { steps[$0.index].table != nil }.map { (source, $0.index) }
     }
   }
 

@@ -6,6 +6,7 @@ import WeirTables
 /// shared variables, so making a plan changes nothing.
 final class GraphPlan {
   let definition: GraphDefinition
+  let edges: StepEdges
   private(set) var values: [StepValues] = []
   /// The columns that each step passes on; nil for one without results.
   private(set) var shapes: [TableSnapshot?] = []
@@ -19,7 +20,7 @@ final class GraphPlan {
   /// For each side of the steps that ignore their last input columns, the number that they get. By step numbers.
   private var inputCounts: [Int: [Int]] = [:]
   private var knownLayout: GraphLayout?
-  private let session: SessionContext
+  let session: SessionContext
   private let variables: GraphVariables = GraphVariables()
 
   private static let widthMax: Int = 100
@@ -36,6 +37,7 @@ final class GraphPlan {
   ) throws {
     self.formerInputs = formerInputs
     self.definition = definition
+    edges = StepEdges(definition)
     self.columnCounts = columnCounts
     self.session = session
     for variable in definition.variables {
@@ -61,7 +63,7 @@ final class GraphPlan {
     for step in definition.steps where step.method.role == .deadLetters && tables.contains(step.name) {
       try step.explaining(of: definition.name) { throw KernelError.value("a step of the graph uses this table too") }
     }
-    try definition.requireNoCycle()
+    try definition.requireNoCycle(edges)
     for (index, step) in definition.steps.enumerated() where widths[index] != nil {
       guard !definition.steps.contains(where: { $0.inputs.contains(index) }) else { continue }
       try step.explaining(of: definition.name) { throw Self.missingSync }

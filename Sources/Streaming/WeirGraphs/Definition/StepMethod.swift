@@ -46,6 +46,8 @@ final class StepMethod: Sendable {
 
   var isBuiltinEngine: Bool { if case .engine = role { true } else { false } }
   var isVariable: Bool { if case .variable = role { true } else { false } }
+  /// Whether its results may wait for later rows.
+  var holdsRows: Bool { isBuiltinEngine && (parameters.contains("timeColumn") || name == "leftSemiJoinEngine") }
   var isReplicated: Bool { name.hasPrefix("ha") }
 
   static let all: [String: StepMethod] = Dictionary(

@@ -23,19 +23,6 @@ enum GraphCycle {
 
   /// The pairs of tables between which the steps of a graph move rows.
   private static func flows(in definition: GraphDefinition) -> [(from: String, to: String)] {
-    var found: [(from: String, to: String)] = []
-    for (start, step) in definition.steps.enumerated() where step.isSubscribed {
-      var pending: [Int] = definition.consumers(of: start).map(\.index)
-      var seen: Set<Int> = []
-      while let index = pending.popLast() {
-        guard seen.insert(index).inserted else { continue }
-        if let table = definition.steps[index].table {
-          found.append((step.name, table))
-        } else if definition.steps[index].method.role != .sink {
-          pending += definition.consumers(of: index).map(\.index)
-        }
-      }
-    }
-    return found
+    definition.flows(StepEdges(definition)).map { (definition.steps[$0.source].name, definition.steps[$0.target].name) }
   }
 }
