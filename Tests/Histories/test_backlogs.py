@@ -38,13 +38,15 @@ WINDOWS = [
 
 
 class Graph:
-    SHAPES = ["direct", "map", "buffer", "both parallel", "left parallel", "no join"]
+    SHAPES = ["direct", "map", "buffer", "both parallel", "left parallel", "no join", "reordered"]
 
     def __init__(self, join: tuple[str, str], window: tuple[str, str], chance: random.Random):
         left, right = f'g.source("trades", {LEFT})', f'g.source("quotes", {RIGHT})'
         shape = chance.choice(self.SHAPES)
         if shape == "map":
             left, right = left + ".map(t -> t)", right + '.map(t -> t).buffer("passed")'
+        if shape == "reordered":
+            left, right = left + ".map(t -> select * from t order by id desc)", right + ".map(t -> t[isort(t.sym)])"
         if shape in ("both parallel", "left parallel", "no join"):
             left += ".parallelize(`sym, 3)"
         if shape == "both parallel":
@@ -81,6 +83,10 @@ class ByHand:
             "subscribeTable(, `joined, `bars, 0, bars, true)",
             f"matcher = create{join[0]}JoinEngine(`matcher, {shapes}, {'bars' if is_direct else 'joined'}, {join[1]})",
             "def feed(isLeft, rows) { appendForJoin(getStreamEngine(`matcher), isLeft, rows) }",
+            "def nested(isLeft, rows) { feed(isLeft, rows) }",
+            "def named(name, isLeft, rows) { appendForJoin(getStreamEngine(name), isLeft, rows) }",
+            'def computed(isLeft, rows) { named("match" + "er", isLeft, rows) }',
+            "def chosen(inputs, isLeft, rows) { inputs[int(!isLeft)].append!(rows) }",
             *self.start(chance),
         ]
         self.stop = [f"unsubscribeTable(, `{name}, `join, false)" for name in ("trades", "quotes")]
@@ -89,6 +95,8 @@ class ByHand:
         lines = []
         for name, side, is_left in chance.sample([("trades", "Left", "true"), ("quotes", "Right", "false")], 2):
             handlers = [f"get{side}Stream(matcher)", f"appendForJoin{{matcher, {is_left}}}", f"feed{{{is_left}}}"]
+            handlers += [f"nested{{{is_left}}}", f"named{{`matcher, {is_left}}}", f"computed{{{is_left}}}"]
+            handlers.append(f"chosen{{(getLeftStream(matcher), getRightStream(matcher)), {is_left}}}")
             lines.append(f"subscribeTable(, `{name}, `join, -2, {chance.choice(handlers)}, true, persistOffset=true)")
         return lines
 

@@ -46,9 +46,16 @@ extension StreamNode {
   /// The shared tables, subscriptions and engines that the user of a session may see.
   package static func all(in session: SessionContext) throws -> [StreamNode] {
     let viewer: StreamViewer = StreamViewer(session)
-    let subscriptions = try StreamHub.of(session).nodes(for: viewer)
+    let hub: StreamHub = try StreamHub.of(session)
+    var names: [ObjectIdentifier: String] = [:]
+    for name in session.shared.names.reversed() {
+      if let table = session.shared.value(name)?.table { names[ObjectIdentifier(table)] = name }
+    }
+    let subscriptions = hub.nodes(for: viewer) { hub.receiverIDs(of: [$0], tables: names, in: session) }
     let engines = try viewer.streamEngines.map { engine in
-      var node = try engine.node(in: session)
+      var node = try engine.node()
+      node.targets = hub.receiverIDs(
+        of: [engine.pipelineNode] + engine.lanes.map(\.pipelineNode), tables: names, in: session)
       node.error = viewer.shown(node.error, of: engine)
       return node
     }
@@ -62,42 +69,28 @@ extension StreamNode {
     }
     return tables + subscriptions + engines
   }
-
-  /// The nodes that get the rows of a handler: the handler itself, the fixed arguments of a function, and the shared
-  /// tables and engines that the text of a function names.
-  package static func ids(fedBy handler: borrowing Cell, in session: SessionContext) -> [String] {
-    var ids: [String] = []
-    var function = handler.function
-    if function == nil, let id = id(of: handler, in: session) { ids.append(id) }
-    while let partial = function as? PartialFunction {
-      ids += partial.boundValues().compactMap { id(of: $0.cell, in: session) }
-      function = partial.target
-    }
-    if let script = function as? ScriptFunction {
-      let words = session.text(of: script.definition.span).split { !($0.isLetter || $0.isNumber || $0 == "_") }
-      let engines = EngineBoard.of(session)
-      for word in Set(words.map(String.init)) {
-        if session.shared.value(word)?.table != nil { ids.append(Kind.table.id(word)) }
-        if engines.contains(word) { ids.append(Kind.engine.id(word)) }
-      }
-    }
-    return Set(ids).sorted()
-  }
-
-  private static func id(of value: borrowing Cell, in session: SessionContext) -> String? {
-    if value.heapKind == .resource, let engine = value.engine ?? (value.object as? EngineInput)?.engine {
-      return Kind.engine.id(engine.name)
-    }
-    if value.heapKind == .resource, let endpoint = value.object as? any StreamEndpoint { return endpoint.nodeID }
-    return value.table == nil ? nil : session.shared.name(of: value).map(Kind.table.id)
-  }
 }
 
 extension StreamHub {
+  /// The ids of the objects that get the rows of some nodes. A computed name shows only when rows have passed.
+  fileprivate func receiverIDs(
+    of senders: [PipelineNode], tables: [ObjectIdentifier: String], in session: SessionContext
+  ) -> [String] {
+    let (targets, engines): ([DataflowTargets], [StreamEngine]) = monitor.withLock {
+      let edges: [DataflowGraph.Edge] = senders.flatMap(dataflow.edges(from:))
+      return (senders.map(\.targets), edges.filter { $0.target.certainty == .certain }.compactMap(\.receiver.engine))
+    }
+    let named: [String] = targets.flatMap { $0.ids(in: session, tables: tables) }
+    return Set(named + engines.map { StreamNode.Kind.engine.id($0.name) }).sorted()
+  }
+
   /// The subscriptions of handlers and of clients.
-  fileprivate func nodes(for viewer: StreamViewer) -> [StreamNode] {
-    let seen: [Subscription] = viewer.subscriptions(of: self)
-    let handlers: [StreamNode] = monitor.withLock { seen.map { node(of: $0, for: viewer) } }
+  fileprivate func nodes(for viewer: StreamViewer, _ receiverIDs: (PipelineNode) -> [String]) -> [StreamNode] {
+    let handlers: [StreamNode] = viewer.subscriptions(of: self).map { subscription in
+      var node: StreamNode = monitor.withLock { self.node(of: subscription, for: viewer) }
+      node.targets = receiverIDs(subscription.pipelineNode).filter { $0 != node.source }
+      return node
+    }
     let published: [StreamNode] = viewer.publications(of: self).map { publication in
       let name = "\(publication.tableName)/\(publication.actionName)@\(publication.address)"
       var node = StreamNode(.subscription, name, detail: "client")
@@ -114,7 +107,6 @@ extension StreamHub {
   private func node(of subscription: Subscription, for viewer: StreamViewer) -> StreamNode {
     var node = StreamNode(.subscription, "\(subscription.tableName)/\(subscription.actionName)", detail: "handler")
     node.source = StreamNode.Kind.table.id(subscription.tableName)
-    node.targets = subscription.options.targets.filter { $0 != node.source }
     node.rows = subscription.counts.processed
     node.backlogRows = subscription.queueDepth()
     node.failedRows = subscription.counts.failed

@@ -65,7 +65,7 @@ final class MQTTHandler {
       if !(rows is any NamedEngine || rows is MQTTPublisher) { batchParser = builtIn }
       if instantTarget != nil { batchParser?.keepExactValues(for: try rows.columnShape()) }
     }
-    targetIDs = StreamNode.ids(fedBy: call[handlerIndex], in: author)
+    targetIDs = DataflowTargets(of: call[handlerIndex], in: author).ids(in: author)
     let (shared, engines) = (author.shared, EngineBoard.of(author))
     for value in values where value.cell.rowTarget != nil {
       if let engine = value.cell.object as? any NamedEngine {

@@ -1,19 +1,15 @@
+import WeirRuntime
 import WeirStreams
 import WeirTables
 
+// The places where a graph restores the order of time.
 extension GraphPlan {
-  /// The columns by which the rows for a consumer are merged: those that a later engine names as its `timeColumn`, or
-  /// else the first one with times.
+  /// The columns by which the rows for some consumers are ordered: those that a later engine names as its
+  /// `timeColumn`, or else the first one with times.
   /// - Returns: nil if no later engine has a time column, or the rows have no times.
-  func timeColumns(in shape: TableSnapshot, for consumer: GraphDefinition.Consumer) throws -> [Int]? {
-    // The steps after a sink are consumers of their own.
-    guard definition.steps[consumer.index].method.role != .sink else { return nil }
+  func timeColumns(in shape: TableSnapshot, for consumers: [GraphDefinition.Consumer]) throws -> [Int]? {
     var candidates: [[Int]] = []
-    var pending: [GraphDefinition.Consumer] = [consumer]
-    var seen: Set<Int> = []
-    while let next = pending.popLast() {
-      guard seen.insert(next.index).inserted else { continue }
-      pending += definition.consumers(of: next.index)
+    for next in edges.reached(from: consumers) {
       let step: GraphStep = definition.steps[next.index]
       var names: [String] = step.method.isBuiltinEngine ? try values[next.index].strings("timeColumn") : []
       if step.inputs.count == 2, names.count == 2 { names = [names[next.side]] }
@@ -22,5 +18,38 @@ extension GraphPlan {
     guard !candidates.isEmpty else { return nil }
     for column in shape.columns.indices { candidates.append([column]) }
     return candidates.first { CopyMerger.areTimes($0, of: shape) }
+  }
+
+  /// Whether a step gets its rows in the order of their sources. A window or a join releases the rows of a quiet key
+  /// after later ones, and these are not late in a source.
+  func hasSourceOrder(at index: Int) -> Bool {
+    !edges.ancestors(of: index).contains { definition.steps[$0].method.holdsRows }
+  }
+
+  /// Nil for a function that keeps the order of its rows, or whose order no later step needs.
+  func orderRepair(at index: Int) throws -> OrderRepair? {
+    guard let shape = shapes[index], let resultTimes = try timeColumns(in: shape, for: edges.successors[index]) else {
+      return nil
+    }
+    let survey: CodeSurvey = CodeSurvey(in: session)
+    let result: CodeSurvey.Traits = try survey.call(functionOf: values[index])
+    guard result.contains(.rearranged) else { return nil }
+    guard hasSourceOrder(at: index) else {
+      return OrderRepair(inputTimes: nil, resultTimes: resultTimes, splitsRuns: false)
+    }
+    let input: TableSnapshot = try inputs(of: definition.steps[index])[0]
+    let inputTimes: [Int]? = try timeColumns(in: input, for: edges.successors[index])
+    // Without times in the input, late rows cannot be told from reordered ones.
+    guard inputTimes != nil || !result.isDisjoint(with: [.reordered, .aggregated]) else { return nil }
+    let sortsByTime: Bool = resultTimes.contains { survey.sortKeys.contains(shape.names[$0].lowercased()) }
+    return OrderRepair(inputTimes: inputTimes, resultTimes: resultTimes, splitsRuns: !sortsByTime)
+  }
+}
+
+extension CodeSurvey {
+  /// Visits the function of a `map` or `udfEngine`, which gets its own variables before the rows.
+  func call(functionOf values: StepValues) throws -> Traits {
+    guard let function = values["func"]?.cell.function else { return [] }
+    return call(function, with: try values.strings("variableNames").map { _ in .computed } + [.rows])
   }
 }

@@ -11,7 +11,7 @@ import WeirTables
 ///     try wiring.subscribe()
 ///
 /// An engine writes straight to the next one. A fork is a broadcast engine, `parallelize` a dispatch engine, and
-/// `sync` a `CopyMerger` if later steps need the order of time. A `TableWriter` writes each replicated table and each
+/// `sync` a `CopyMerger` if later steps need the order of time. So is a table that several steps write to. A `TableWriter` writes each replicated table and each
 /// table of a database, and the stream tables for whose rows no checkpoint waits.
 final class GraphWiring {
   private let plan: GraphPlan
@@ -169,7 +169,9 @@ final class GraphWiring {
     let isStored: Bool = receiver.cell.segmentedTable != nil || receiver.cell.table?.isOnDisk == true
     let isDurable: Bool = step.table != nil || isStored || receiver.cell.table?.isInRaftGroup == true
     let isChecked: Bool = run.owner?.gate(of: receiver) != nil
-    guard isDurable || isChecked, !(receiver.cell.rowTarget is TableWriter) else { return receiver }
+    guard isDurable || isChecked, !(receiver.cell.rowTarget is TableWriter), CopyMerger.of(receiver) == nil else {
+      return receiver
+    }
     let name: String = step.table ?? GraphTables.name(of: receiver, in: session)
     // Tables without a name cannot be told apart.
     if let known = run.writers.first(where: { $0.name == name && name != GraphTables.namelessTable }) {
@@ -195,6 +197,7 @@ final class GraphWiring {
       guard storesOffsets || step.method.isReplicated else { continue }
       inlets[index] = try inlets[index].map { [[try writer(for: $0[0][0], of: index)]] }
     }
+    for table in plan.definition.tables { try mergeWriters(of: table) }
     run.resultTypes = plan.shapes.map { "[" + ($0?.columns ?? []).map(Table.typeName).joined(separator: ",") + "]" }
     try BuiltColumns().during {
       for (index, step) in steps.enumerated().reversed() where step.table == nil {
@@ -218,6 +221,21 @@ final class GraphWiring {
     _ = keep(anchor, name)
     run.anchor = run.engines.last
     try StreamHub.of(session).unite(run.engines.reversed().map(\.value))
+  }
+
+  /// Puts a merger before a table that several steps write, if a step after the table needs the order of time.
+  private func mergeWriters(of name: String) throws {
+    let writers: [Int] = steps.indices.filter { steps[$0].table == name && !steps[$0].inputs.isEmpty }
+    guard writers.count > 1, let table = inlets[writers[0]]?[0][0],
+      try Set(writers.map { try plan.inputs(of: steps[$0])[0].columns.count }).count == 1
+    else { return }
+    let shape: TableSnapshot = try table.shape().prefix(try plan.inputs(of: steps[writers[0]])[0].columns.count)
+    guard let times = try plan.timeColumns(in: shape, for: plan.edges.successors[writers[0]]) else { return }
+    let merger: CopyMerger = try CopyMerger(
+      .branches(hasSourceOrder: writers.map(plan.hasSourceOrder), isSaved: directory != nil), columns: shape,
+      times: times, to: try writer(for: table, of: writers[0]), named: name, in: session)
+    for (branch, index) in writers.enumerated() { inlets[index] = [[merger.inlet(of: branch)]] }
+    run.mergers.append(merger)
   }
 
   static func changeRule(
@@ -359,9 +377,9 @@ final class GraphWiring {
       let key = receiver.cell.rowTarget.map({ ObjectIdentifier($0) })
     else { return nil }
     if let known = mergers[index]?[key] { return known }
-    guard let times = try plan.timeColumns(in: shape, for: consumer) else { return nil }
+    guard let times = try plan.timeColumns(in: shape, for: [consumer]) else { return nil }
     let merger: CopyMerger = try CopyMerger(
-      copyCount: width, columns: shape, times: times, to: try writer(for: receiver, of: consumer.index),
+      .copies(width), columns: shape, times: times, to: try writer(for: receiver, of: consumer.index),
       named: name(of: steps[index]), in: session)
     mergers[index, default: [:]][key] = merger
     run.mergers.append(merger)
@@ -421,7 +439,7 @@ final class GraphWiring {
         GraphReplay.Backlog(
           table: subscription.table, action: subscription.action, rowCount: max(end - next, 0),
           buffer: destinations.contains(subscription.table) ? table : nil, end: end,
-          straightOutput: (handler.cell.rowTarget as? TableWriter)?.name))
+          straightOutput: (CopyMerger.of(handler)?.writer ?? handler.cell.rowTarget as? TableWriter)?.name))
     }
     let shared: [String] = destinations.filter { name in
       destinations.count { $0 == name } > backlogs.count { $0.straightOutput == name }
@@ -432,7 +450,7 @@ final class GraphWiring {
   }
 
   func subscribe() throws {
-    try StreamHub.of(session).subscribeTogether(run.engines.map(\.value), merging: run.mergers, in: session) {
+    try StreamHub.of(session).subscribeTogether(run.engines.map(\.value), merging: run.mergers) {
       try subscribeEach()
     }
   }

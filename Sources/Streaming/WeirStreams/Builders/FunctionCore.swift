@@ -10,12 +10,15 @@ package protocol BatchFunction: AnyObject {
   func decode(_ columns: [Vector]) throws
   /// Called before and after the single rows of a batch that has failed.
   func setRetrying(_ isRetrying: Bool)
+  /// Nil unless the function may reorder rows before a step that needs the order of time.
+  var orderRepair: OrderRepair? { get }
 }
 
 extension BatchFunction {
   package func encode() -> [Vector] { [] }
   package func decode(_ columns: [Vector]) {}
   package func setRetrying(_ isRetrying: Bool) {}
+  package var orderRepair: OrderRepair? { nil }
 
   /// Creates an engine that passes each batch through this function.
   /// - Parameter directory: the place of its snapshots; nil if it is only saved with other engines.

@@ -18,15 +18,16 @@ extension StreamHub {
     if offset >= 0, table.replicator == nil { _ = try firstOffset(offset, of: table, table.snapshot) }
   }
 
-  /// The offset of the oldest row that a table still has.
+  /// The offset of the oldest row that a table, or this node's replica of it, still has.
   package static func firstAvailableOffset(of table: Table) throws -> Int {
-    try firstOffset(MessageBlock.earliest, of: table, table.snapshot)
+    let stored: Int? = (table.replicator as? any ReplicaHistory)?.firstStoredOffset
+    return try firstOffset(MessageBlock.earliest, of: table, table.snapshot, stored: stored)
   }
 
   /// Makes engines one pipeline, so that one checkpoint has them all.
   package func unite(_ engines: [EmbeddedValue]) {
     let nodes: [PipelineNode] = engines.compactMap { $0.cell.engine?.pipelineNode }
-    monitor.withLock { for node in nodes.dropFirst() { pipelines.link(nodes[0], to: node) } }
+    monitor.withLock { for node in nodes.dropFirst() { pipelines.tie(nodes[0], to: node) } }
   }
 
   /// Takes a checkpoint of the pipeline of an engine, and waits for it.
@@ -53,12 +54,12 @@ extension StreamHub {
     if let run = monitor.withLock({ beginCheckpoint(of: node, for: nil) }) { performInBackground(run) }
   }
 
-  /// The offset of the next row that a subscription handles; nil if there is no such subscription, or if a join of its
-  /// builder still holds replayed rows back.
+  /// The offset of the next row that a subscription handles; nil if there is no such subscription, or if a step of its
+  /// builder still gets replayed rows.
   package func nextOffset(ofTable table: String, action: String) -> Int? {
     monitor.withLock {
       guard let subscription = actions[table]?[action]?.first,
-        !replays.contains(where: { $0.engine.pipelineNode.owner === subscription.pipelineNode.owner })
+        !replays.contains(where: { $0.node.owner === subscription.pipelineNode.owner })
       else { return nil }
       return subscription.progress.handled + 1
     }

@@ -68,6 +68,8 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     persistence = try (table.cell.table ?? PersistenceBoard.of(session).table(name))?.sink as? TablePersistence
     gate = PipelineOwner.builder?.gate(of: table)
     author = session.principal.copy()
+    lane.pipelineNode.targets = DataflowTargets(of: table.cell, in: session)
+    lane.pipelineNode.targets.add(tableNamed: name)
     hub.monitor.withLock {
       hub.lanes.append(lane)
       lane.pipelineNode.lane = lane

@@ -3,11 +3,12 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// The connections between the engines and subscriptions of a site. Used under the monitor of the hub.
+/// The pipelines of a site: the sets of nodes that one checkpoint saves together. Used under the monitor of the hub.
 ///
-/// Connections that the definitions show are made at once, and the others when the first rows pass. Until then the
-/// two sides have exchanged no rows, so their separate checkpoints agree.
+/// The edges of the `DataflowGraph` tie two nodes at once, and other nodes are tied when the first rows pass. Until
+/// then the two sides have exchanged no rows, so their separate checkpoints agree.
 final class PipelineGraph {
+  let dataflow: DataflowGraph = DataflowGraph()
   /// Set by the first engine with snapshots. Before that, nodes are not connected. Also read without the monitor.
   let isInUse = Atomic<Bool>(false)
   /// The checkpoints that are under way.
@@ -16,57 +17,60 @@ final class PipelineGraph {
   var undecided: [(node: PipelineNode, progress: SubscriptionProgress)] = []
   /// The number of tasks that are storing offsets which they have taken from `undecided`.
   var releaserCount = 0
-  private var nodesByNumber: [Int: PipelineNode] = [:]
-  private var lastNumber = 0
 
-  /// In the order of creation; empty while the graph is not in use.
-  var nodes: [PipelineNode] {
-    isInUse.load(ordering: .relaxed) ? Array(nodesByNumber.values).sorted { $0.number < $1.number } : []
-  }
+  /// In the order of creation; empty while no engine has snapshots.
+  var nodes: [PipelineNode] { isInUse.load(ordering: .relaxed) ? dataflow.nodes : [] }
 
   func add(_ node: PipelineNode) {
-    lastNumber += 1
-    node.number = lastNumber
-    nodesByNumber[node.number] = node
+    dataflow.add(node)
     let isFirst: Bool = node.engine?.snapshots != nil && !isInUse.exchange(true, ordering: .relaxed)
     guard isInUse.load(ordering: .relaxed) else { return }
-    connectByDefinition(isFirst ? nodes.filter { $0.subscription == nil } : [node])
+    connectByDefinition(isFirst ? nodes : [node])
   }
 
   func connectByDefinition(_ changed: [PipelineNode]) {
     let all: [PipelineNode] = nodes
     for new in changed where new.isInGraph {
-      for other in all where Self.feeds(new, other) || Self.feeds(other, new) { connect(new, other) }
+      for edge in dataflow.edges(from: new) + dataflow.edges(to: new) where Self.ties(edge) {
+        connect(edge.sender, edge.receiver)
+      }
+      for other in all where Self.hasSaved(new, other) || Self.hasSaved(other, new) { connect(new, other) }
     }
     regroup(changed)
   }
 
-  private static func feeds(_ node: PipelineNode, _ other: PipelineNode) -> Bool {
-    if let engine = other.engine {
-      if node.record?.hasMember(engine.name) == true { return true }
-      // Rows may wait in such a subscription before its first call.
-      if let subscription = node.subscription {
-        return !subscription.hasDurableSource && subscription.options.targets.contains(engine.nodeID)
-      }
+  /// A durable table ends one pipeline, and its subscription joins the next one with its first rows.
+  private static func ties(_ edge: DataflowGraph.Edge) -> Bool {
+    let (sender, receiver): (PipelineNode, PipelineNode) = (edge.sender, edge.receiver)
+    guard sender.subscription?.hasDurableSource != true, receiver.subscription?.hasDurableSource != true else {
+      return false
     }
-    if let source = other.subscription, source.options.persistsOffset,
-      node.record?.offsets.contains(where: { $0.topic == source.topic }) == true
-    {
-      return true
-    }
-    if let lane = other.lane { return node.engine?.lanes.contains { $0 === lane } == true }
-    return (node.engine?.destinations ?? node.lane.map { [$0.target] } ?? []).contains { destination in
-      guard let subscription = other.subscription else { return destination.cell.fedEngine?.pipelineNode === other }
-      return destination.cell.table === subscription.table && !subscription.hasDurableSource
-    }
+    // Rows may wait in a subscription before its first call.
+    let mayWait: Bool = sender.subscription != nil && receiver.engine != nil
+    return edge.target.certainty == .certain || edge.target.certainty == .possible && mayWait
+  }
+
+  /// Whether the last checkpoint of a node has the state or the offset of another one.
+  private static func hasSaved(_ node: PipelineNode, _ other: PipelineNode) -> Bool {
+    guard let record = node.record else { return false }
+    if let engine = other.engine { return record.hasMember(engine.name) }
+    guard let source = other.subscription, source.options.persistsOffset else { return false }
+    return record.offsets.contains { $0.topic == source.topic }
   }
 
   /// Records that rows pass between two nodes.
   func link(_ feeder: PipelineNode, to node: PipelineNode) {
     guard feeder.hub === node.hub, feeder.isInGraph, node.isInGraph else { return }
     guard node.lastFeeder.exchange(feeder.address, ordering: .relaxed) != feeder.address else { return }
-    connect(feeder, node)
-    if feeder.pipeline !== node.pipeline { regroup([node]) }
+    dataflow.noteRows(from: feeder, to: node)
+    tie(feeder, to: node)
+  }
+
+  /// Puts two nodes into one pipeline.
+  func tie(_ one: PipelineNode, to other: PipelineNode) {
+    guard one.hub === other.hub, one.isInGraph, other.isInGraph else { return }
+    connect(one, other)
+    if one.pipeline !== other.pipeline { regroup([other]) }
   }
 
   private func connect(_ one: PipelineNode, _ other: PipelineNode) {
@@ -91,14 +95,14 @@ final class PipelineGraph {
   /// Ends all checkpoints that have not been copied, and the reference cycles.
   /// - Returns: objects for the caller to release after the monitor.
   func removeAll() -> [AnyObject?] {
-    Array(nodesByNumber.values).flatMap { node -> [AnyObject?] in
+    dataflow.nodes.flatMap { node -> [AnyObject?] in
       defer { detach(node) }
       return [node.engine, node.subscription, node.lane]
     }
   }
 
   private func detach(_ node: PipelineNode) {
-    nodesByNumber[node.number] = nil
+    dataflow.remove(node)
     node.pipeline?.hold = nil
     node.pipeline = nil
     node.neighbours = []
@@ -153,14 +157,14 @@ final class PipelineGraph {
     #if WEIR_INTERNAL_CHECKS
       var connections: Set<[Int]> = []
       var seen: Set<Int> = []
-      for (number, node) in nodesByNumber {
+      for node in dataflow.nodes {
+        let number: Int = node.number
         let partCount: Int = [node.engine != nil, node.subscription != nil, node.lane != nil].count { $0 }
-        precondition(
-          partCount == 1 && node.number == number, "node \(number) has \(partCount) parts, or another number")
+        precondition(partCount == 1, "node \(number) has \(partCount) parts")
         precondition(
           node.isMember.load(ordering: .relaxed) == (node.pipeline != nil), "node \(number) has a stale flag")
         for other in node.neighbours {
-          precondition(other !== node && nodesByNumber[other.number] === other, "node \(number) has a lost neighbour")
+          precondition(other !== node && dataflow.contains(other), "node \(number) has a lost neighbour")
           precondition(connections.insert([number, other.number]).inserted, "node \(number) has a neighbour twice")
         }
         guard seen.insert(number).inserted else { continue }
@@ -172,9 +176,4 @@ final class PipelineGraph {
       precondition(connections.allSatisfy { connections.contains([$0[1], $0[0]]) }, "a connection is not mutual")
     #endif
   }
-}
-
-extension Cell {
-  /// The engine that this value is, or is an input of.
-  var fedEngine: StreamEngine? { heapKind == .resource ? engine ?? (object as? EngineInput)?.engine : nil }
 }

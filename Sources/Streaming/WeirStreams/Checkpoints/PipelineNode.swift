@@ -3,7 +3,7 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// An engine, a subscription or a lane of a dispatch engine in the `PipelineGraph`.
+/// An engine, a subscription or a lane in the `DataflowGraph`, and its state as a member of a pipeline.
 final class PipelineNode: @unchecked Sendable {
   // Unchecked: the monitor of the hub guards the variables.
 
@@ -31,6 +31,12 @@ final class PipelineNode: @unchecked Sendable {
 
   /// Ascends in the order of creation.
   var number = 0
+  /// The addresses by which it gets rows. The first is its `identity`.
+  var addresses: [DataflowTargets.Address] = []
+  var targets: DataflowTargets = DataflowTargets()
+  /// One for a join or a function that may reorder its rows, and one for each inlet of a merger of stored rows.
+  var inputOrders: [JoinOrder] = []
+  /// The nodes that are saved together with it.
   var neighbours: [PipelineNode] = []
   var pipeline: Pipeline?
   /// The number of tasks in the engine.
@@ -51,7 +57,10 @@ final class PipelineNode: @unchecked Sendable {
   /// The error by which its pipeline has lost results. No checkpoint follows, so that a restart computes them again.
   var loss: String?
 
-  init(_ hub: StreamHub) { self.hub = hub }
+  init(_ hub: StreamHub) {
+    self.hub = hub
+    addresses = [identity]
+  }
 
   var address: Int { Int(bitPattern: ObjectIdentifier(self)) }
 

@@ -158,7 +158,7 @@ extension StreamHub {
     monitor.withLock {
       pipelines.remove(engine.pipelineNode)
       for lane in engine.lanes { pipelines.remove(lane.pipelineNode) }
-      replays.removeAll { $0.engine === engine }
+      replays.removeAll { $0.node === engine.pipelineNode }
       while engine.pipelineNode.isSavingFiles { monitor.wait() }
     }
     removeEndedSubscriptions { $0.pipelineNode.pipeline == nil }

@@ -49,7 +49,7 @@ extension EngineBoard {
     guard let former = retired.withLock({ $0.removeValue(forKey: engine.name) }), former.creator.admits(engine.creator)
     else { return }
     let hub: StreamHub = engine.pipelineNode.hub
-    hub.monitor.withLock { for node in former.neighbours { hub.pipelines.link(node, to: engine.pipelineNode) } }
+    hub.monitor.withLock { for node in former.neighbours { hub.pipelines.tie(node, to: engine.pipelineNode) } }
   }
 }
 

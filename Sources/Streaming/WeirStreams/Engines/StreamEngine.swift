@@ -58,21 +58,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let snapshots: EngineSnapshots?
   let pipelineNode: PipelineNode
   let graph: PipelineGraph
-  /// The tables and engines that get its results.
-  let destinations: [EmbeddedValue]
-  /// The tables, engines and functions that get its results.
-  var receivers: [EmbeddedValue] {
-    var found: [EmbeddedValue] = []
-    for output in (core as? any RoutingCore)?.outputs ?? [output] {
-      if let destination = output.destination { found.append(EmbeddedValue(destination)) }
-    }
-    return found
-  }
   let lanes: [DispatchLane]
   /// Nil unless its core is an `OrderedJoin`.
   let joinOrder: JoinOrder?
-  /// The id of its `StreamNode`.
-  let nodeID: String
   /// Whether checkpoints have its states.
   let isSaved: Bool
   /// Whether a function gets its results, which may pass them to a pipeline.
@@ -148,12 +136,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     groupRecipe = Mutex(definition.recipe)
     graph = pipelineNode.hub.pipelines
     let outputs = (core as? any RoutingCore)?.outputs ?? [definition.output]
-    destinations = outputs.compactMap(\.target)
     callsHandlers = outputs.contains(where: \.callsHandler)
     lanes = (core as? DispatchCore)?.lanes.flatMap { $0 } ?? []
     joinOrder = (core as? any OrderedJoin)?.order
     joinOrder?.feedsEngine.store(definition.output.feedsEngine, ordering: .relaxed)
-    nodeID = StreamNode.Kind.engine.id(definition.name)
     // The engines of several monitors may have one name.
     isSaved = definition.snapshots != nil || definition.kind.isSavedWithPipeline && session.scope == nil
     let own = core as? any SavedStates
@@ -181,6 +167,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     rejected = results.rejected
     super.init()
     target = self
+    describeEdges(to: outputs, in: session)
     nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
     try output.check(core)
     if let snapshots { try resume(from: snapshots, notify: session.notify) }
@@ -200,18 +187,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         checkpoints: pipelineNode.hub.monitor.withLock { pipelineNode.status },
         lastError: lastError.withLock { $0 })
     }
-  }
-
-  /// The engine in the graph of streams. Unlike `status`, it does not measure the states.
-  func node(in session: SessionContext) throws -> StreamNode {
-    var node = StreamNode(.engine, name, detail: engineKind.rawValue)
-    let receivers: [EmbeddedValue] = lanes.map(\.target) + receivers
-    node.targets = Set(receivers.flatMap { StreamNode.ids(fedBy: $0.cell, in: session) }).sorted()
-    (node.rows, node.lateRows) = try hold { (rowCounts.reduce(0, +), core.droppedRowCount) }
-    node.checkpoints = pipelineNode.hub.monitor.withLock { pipelineNode.hub.figures(of: pipelineNode) }
-    node.error = lastError.withLock { $0 }
-    if let error = node.checkpoints?.status.error, !error.isEmpty { node.error = "the checkpoint failed: \(error)" }
-    return node
   }
 
   /// The bytes of the states as a snapshot has them.

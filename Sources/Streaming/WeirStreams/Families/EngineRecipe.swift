@@ -104,29 +104,22 @@ package final class EngineRecipe: Sendable {
   private static func definition(of call: borrowing Call, checksum: UInt64) -> [String] {
     let session: SessionContext = call.session
     var texts: [String] = [call.name, String(checksum)]
-    var code: [String] = []
+    let survey: CodeSurvey = CodeSurvey(in: session)
     for index in 0..<call.count where call.has(index) && !call[index].isVoid {
       if localParameters.contains(call.parameterName(index)) { continue }
-      if call[index].function != nil {
-        code.append(StreamHub.text(ofHandler: call[index]))
+      if var function = call[index].function {
+        while let partial = function as? PartialFunction { function = partial.target }
+        survey.call(function, with: [])
       } else if call[index].rowTarget != nil {
-        texts.append("\(index): \(StreamNode.ids(fedBy: call[index], in: session))")
+        texts.append("\(index): \(DataflowTargets(of: call[index], in: session).ids(in: session))")
       } else if call[index].code != nil || call[index].tuple != nil {
-        code.append(call.codeText(call[index]))
+        texts.append(call.codeText(call[index]))
+        survey.add(call[index])
       } else {
         texts.append("\(index): \(call[index].text)")
       }
     }
-    var seen: Set<Substring> = []
-    while let text = code.popLast() {
-      texts.append(text)
-      for word in text.split(whereSeparator: { !($0.isLetter || $0.isNumber || $0 == "_" || $0 == "!") })
-      where seen.insert(word).inserted {
-        guard let function = session.function(named: String(word)) as? ScriptFunction else { continue }
-        code.append(function.definition.source.text(function.definition.span))
-      }
-    }
-    return texts
+    return texts + survey.definitions.map(\.text)
   }
 
   /// Tells the group of the engine that a script has just created. After an error, the engine is gone.

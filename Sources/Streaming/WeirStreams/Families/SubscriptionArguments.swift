@@ -37,8 +37,6 @@ enum SubscriptionArguments {
     let table = try remote?.table ?? streamTable(name, call.session, hasRemoved: hasRemoved)
     let filterColumn = remote.map { $0.filterColumn } ?? hub.filterColumn(of: table)
     var options = try options(call)
-    options.targets = StreamNode.ids(fedBy: call[Place.handler], in: call.session)
-    options.side = StreamFlow.side(fedBy: call[Place.handler])
     options.handlerText = StreamHub.text(ofHandler: call[Place.handler])
     options.creator = ScriptReading.current.value
     let offset = try offset(call)
@@ -53,7 +51,8 @@ enum SubscriptionArguments {
     return SubscriptionRequest(
       tableName: name, table: table, actionName: try actionName(call), offset: offset,
       handler: try handler(call, needsOffset: options.needsOffset),
-      filter: try filter(call, Place.filter, filterColumn), options: options, remote: remote)
+      filter: try filter(call, Place.filter, filterColumn), options: options, remote: remote,
+      targets: DataflowTargets(of: call[Place.handler], in: call.session))
   }
 
   /// The table or engine of a handler such as `t` or `append!{t}`, which gets the rows as they are.

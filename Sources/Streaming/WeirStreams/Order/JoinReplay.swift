@@ -1,9 +1,10 @@
 import WeirHost
 import WeirRuntime
 
-/// The stored rows that are on their way to one join. Used under the monitor of the hub.
+/// The stored rows that are on their way to a join, to an inlet of a merger, or to a function that may reorder them.
+/// Used under the monitor of the hub.
 ///
-/// No queue waits for another one. The join takes all rows as they come, and `JoinOrder` tells it which inputs are
+/// No queue waits for another one. The receiver takes all rows as they come, and `JoinOrder` tells it which inputs are
 /// behind, so that it acts as if the rows had come merged by time.
 final class JoinReplay {
   /// The stored rows of one subscription.
@@ -39,12 +40,14 @@ final class JoinReplay {
   /// The longest wait for a subscription that does not exist, or for a node that sends nothing.
   private static let patienceNanoseconds: Int64 = 2_000_000_000
 
-  let engine: StreamEngine
+  let node: PipelineNode
+  /// Nil for a merger and a function.
+  let join: StreamEngine?
   let order: JoinOrder
   var feeds: [Feed] = []
   /// The inputs without a subscription. A script subscribes them one after the other.
   var awaited: JoinOrder.Inputs = []
-  /// The lanes that get the results next. Those of a `CopyMerger` wait for the other copies of the join.
+  /// The lanes of the mergers that hold rows until this replay ends.
   var lanes: [DispatchLane] = []
   /// The number of parts up to these lanes. It tells the copies of the join from the other joins before a merger.
   var laterPartCount: Int = 0
@@ -53,16 +56,28 @@ final class JoinReplay {
   /// The time at which a task began to release the rows that the join has held back; nil before the end.
   private(set) var endTime: Int64?
   private var deadline: Int64?
-  private var isCancelled: Bool = false
+  private(set) var isCancelled: Bool = false
 
-  init(_ engine: StreamEngine, _ order: JoinOrder) {
-    self.engine = engine
+  init(_ node: PipelineNode, _ order: JoinOrder) {
+    self.node = node
+    join = node.engine?.engineKind.isJoin == true ? node.engine : nil
     self.order = order
     order.beginReplay()
   }
 
+  /// A number that changes while the stored rows move.
+  var progress: Int64 {
+    let readers: [Subscription] = feeds.compactMap { $0.stages.first as? Subscription }
+    return readers.reduce(order.newest(0) &+ order.newest(1)) { $0 &+ Int64($1.begunOffset) }
+  }
+
   /// Whether a subscription feeds the input that is earlier in time.
-  func lags(_ subscription: Subscription) -> Bool {
+  /// - Parameter all: the replays of the hub, which include those of the other inlets of a merger.
+  func lags(_ subscription: Subscription, among all: [JoinReplay]) -> Bool {
+    guard join != nil else {
+      return !lanes.isEmpty && feeds.contains { $0.source === subscription }
+        && all.allSatisfy { $0.node !== node || $0.order.newest(0) >= order.newest(0) }
+    }
     let earlier: JoinOrder.Inputs = order.newest(0) < order.newest(1) ? .left : .right
     return order.newest(0) != order.newest(1) && feeds.contains { $0.source === subscription && $0.inputs == earlier }
   }
@@ -93,7 +108,7 @@ final class JoinReplay {
   /// Gives all parallel copies the same time. The timers of a copy with quiet keys would otherwise fire too late.
   /// - Returns: false while another copy gets stored rows.
   private func endCopies(in hub: StreamHub) -> Bool {
-    guard let lane = lanes.first else { return true }
+    guard join != nil, let lane = lanes.first else { return true }
     let copies: [JoinReplay] = hub.replays.filter { $0.laterPartCount == laterPartCount && $0.lanes.first === lane }
     guard copies.allSatisfy(\.feeds.isEmpty) else { return false }
     let time: Int64 = copies.reduce(.min) { max($0, $1.order.newest(0), $1.order.newest(1)) }
@@ -108,17 +123,24 @@ final class JoinReplay {
       return hasMoved || source.isBusy ? .running : .stalled
     }
     while let stage = feed.stages.first {
+      let isNew: Bool = feed.mark == nil
       let mark: Int = feed.mark ?? hub.nextArrival()
       feed.mark = mark
       if let subscription = stage as? Subscription {
+        // No checkpoint has the rows that wait in a merger, so it has to wait for the end of the replay.
+        if isNew, !lanes.isEmpty, subscription.remote == nil {
+          subscription.pipelineNode.lastInnerArrival = mark
+          hub.schedule.update(subscription)
+          hub.monitor.wakeAll()
+        }
         if subscription.hasRows(before: mark) { return .running }
         // The other subscriptions of a pipeline that stops end later.
         if subscription.hasDroppedRows { return isInSameGraph(subscription.pipelineNode) ? .cancelled : .stalled }
       } else if let lane = stage as? DispatchLane {
         if lane.firstUnfinished < mark { return .running }
-      } else if let earlier = hub.replays.first(where: { $0.engine === stage }) {
+      } else if let earlier = hub.replays.first(where: { $0.join === stage }) {
         guard earlier.isCancelled else { return .running }
-        return isInSameGraph(earlier.engine.pipelineNode) ? .cancelled : .stalled
+        return isInSameGraph(earlier.node) ? .cancelled : .stalled
       }
       feed.stages.removeFirst()
       feed.mark = nil
@@ -126,7 +148,5 @@ final class JoinReplay {
     return .done
   }
 
-  private func isInSameGraph(_ node: PipelineNode) -> Bool {
-    node.owner != nil && node.owner === engine.pipelineNode.owner
-  }
+  private func isInSameGraph(_ other: PipelineNode) -> Bool { other.owner != nil && other.owner === node.owner }
 }

@@ -2,108 +2,147 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
+/// An input that has to know when it gets stored rows: of a join, of a merger, or of a function that may reorder them.
+private struct OrderedInput {
+  let node: PipelineNode
+  let order: JoinOrder
+  let sides: JoinOrder.Inputs
+  var senders: [PipelineNode] = []
+
+  init(_ node: PipelineNode, _ order: JoinOrder, sides: JoinOrder.Inputs) {
+    self.node = node
+    self.order = order
+    self.sides = sides
+  }
+
+  init?(at edge: DataflowGraph.Edge) {
+    let (node, port): (PipelineNode, Int?) = (edge.receiver, edge.target.port)
+    guard !node.inputOrders.isEmpty else { return nil }
+    // A name in another user's function must not make a join wait.
+    if let engine = node.engine, port == nil, engine.user != edge.sender.targets.user { return nil }
+    guard let index = node.engine == nil ? port : 0 else { return nil }
+    self.init(node, node.inputOrders[index], sides: node.isJoin ? .at(port) : .left)
+  }
+}
+
+extension PipelineNode {
+  fileprivate var isJoin: Bool { engine?.engineKind.isJoin == true }
+  /// Whether it holds rows back until its replay ends.
+  fileprivate var holdsRows: Bool { !inputOrders.isEmpty && (isJoin || isQueue) }
+  fileprivate var part: AnyObject? { subscription ?? lane ?? engine }
+}
+
 // The beginning and the end of each `JoinReplay`.
 extension StreamHub {
-  /// Runs the calls that make all subscriptions of some engines. Their joins wait for the last of these calls.
+  /// Runs the calls that make all subscriptions of some engines. Their joins and mergers wait for the last call.
   package func subscribeTogether(
-    _ values: [EmbeddedValue], merging mergers: [CopyMerger], in session: SessionContext, _ subscribe: () throws -> Void
+    _ values: [EmbeddedValue], merging mergers: [CopyMerger], _ subscribe: () throws -> Void
   ) throws {
-    let engines: [StreamEngine] = values.compactMap { $0.cell.engine }
-    if !mergers.isEmpty { CopyMerger.connect(engines.flatMap(\.lanes), in: StreamFlow(self, session)) }
-    let flow: StreamFlow = StreamFlow(self, session)
+    let nodes: [PipelineNode] = values.compactMap { $0.cell.engine?.pipelineNode } + mergers.map(\.lane.pipelineNode)
     var feeds: [JoinReplay.Feed] = []
-    for join in engines where join.joinOrder != nil {
-      let feed: JoinReplay.Feed = JoinReplay.Feed(nil, through: [], to: .both)
-      add(feed, to: join, awaiting: [], in: flow)
-      feeds.append(feed)
+    monitor.withLock {
+      for merger in mergers { merger.findQueues() }
+      for node in nodes where node.holdsRows {
+        for order in node.inputOrders {
+          feeds.append(JoinReplay.Feed(nil, through: [], to: .both))
+          add(feeds[feeds.count - 1], to: OrderedInput(node, order, sides: .both), awaiting: [])
+        }
+      }
     }
     defer {
       monitor.withLock {
-        for replay in replays where engines.contains(where: { $0 === replay.engine }) { replay.awaited = [] }
+        for replay in replays where nodes.contains(where: { $0 === replay.node }) { replay.awaited = [] }
       }
       didOpen(feeds)
     }
     try subscribe()
-    if !mergers.isEmpty { CopyMerger.connect(monitor.withLock { subscriptions }, in: StreamFlow(self, session)) }
+    monitor.withLock { for merger in mergers { merger.findQueues() } }
   }
 
-  /// Tells the joins after a new subscription about it, before it has rows.
+  /// Tells the ordered inputs after a new subscription about it, before it has rows.
   /// - Returns: the feeds of its stored rows, for `didOpen`.
-  func willOpen(_ subscription: Subscription, hasStoredRows: Bool, in session: SessionContext) -> [JoinReplay.Feed] {
-    guard !subscription.options.targets.isEmpty, hasStoredRows || monitor.withLock({ !replays.isEmpty }) else {
-      return []
-    }
-    let flow: StreamFlow = StreamFlow(self, session)
-    let source: StreamFlow.Part = flow.part(subscription)
-    let reached: [StreamFlow.Part] = flow.reached(from: [source])
-    guard reached.contains(where: { $0.join != nil }) else { return [] }
-    let roots: [StreamFlow.Part] = flow.roots()
-    // A function may write to either input, so only another subscription can stand for the second one.
-    let served: [StreamFlow.Part] =
-      flow.reached(from: roots.filter { $0 !== source }) + reached.filter { $0.inputs != .both }
-    var feeds: [JoinReplay.Feed] = []
-    for input in reached {
-      guard let join = input.join else { continue }
-      if hasStoredRows || roots.contains(where: { $0 === source }) {
-        // The feed of a subscription without stored rows ends at once.
-        let before: [StreamFlow.Part] = hasStoredRows ? flow.feeders(of: input, among: reached) : []
-        let isInCycle: Bool = flow.reached(from: [flow.part(join)]).contains { $0.object === join }
-        let stages: [StreamFlow.Part] = before.filter { $0.isQueue || $0.join != nil && !isInCycle }
-        let feed: JoinReplay.Feed = JoinReplay.Feed(subscription, through: stages.map(\.object), to: input.inputs)
-        let missing: JoinOrder.Inputs = served.reduce(.both) { $1.object === join ? $0.subtracting($1.inputs) : $0 }
-        add(feed, to: join, awaiting: hasStoredRows ? missing : [], in: flow)
-        feeds.append(feed)
+  func willOpen(_ subscription: Subscription, hasStoredRows: Bool) -> [JoinReplay.Feed] {
+    monitor.withLock {
+      let source: PipelineNode = subscription.pipelineNode
+      // The feed of a subscription without stored rows ends at once, and with it the wait of a join for it.
+      guard hasStoredRows || !replays.isEmpty && dataflow.isRoot(source) else { return [] }
+      let reached: [PipelineNode] = dataflow.reached(from: [source])
+      let inputs: [OrderedInput] = orderedInputs(after: [source] + reached).filter { hasStoredRows || $0.node.isJoin }
+      // A function may write to either input, so only another subscription can stand for the second one.
+      let served: [OrderedInput] =
+        inputs.contains(where: \.node.isJoin) ? servedInputs() + inputs.filter { $0.sides != .both } : []
+      return inputs.map { input in
+        let stages: [AnyObject] = hasStoredRows ? stages(before: input, among: reached) : []
+        let feed: JoinReplay.Feed = JoinReplay.Feed(subscription, through: stages, to: input.sides)
+        let missing: JoinOrder.Inputs = served.reduce(.both) { $1.node === input.node ? $0.subtracting($1.sides) : $0 }
+        add(feed, to: input, awaiting: hasStoredRows && input.node.isJoin ? missing : [])
+        return feed
       }
     }
-    return feeds
   }
 
-  private func add(
-    _ feed: JoinReplay.Feed, to join: StreamEngine, awaiting missing: JoinOrder.Inputs, in flow: StreamFlow
-  ) {
-    guard let order = join.joinOrder else { return }
-    let later: [StreamFlow.Part] = flow.reached(from: [flow.part(join)])
-    order.feedsWindows.store(later.contains { $0.engine?.engineKind.dropsLateRows == true }, ordering: .relaxed)
-    let next: [StreamFlow.Part] = flow.reached(from: [flow.part(join)], passesQueues: false)
-    monitor.withLock {
-      let known: JoinReplay? = replays.first { $0.engine === join && $0.endTime == nil }
-      let replay: JoinReplay = known ?? JoinReplay(join, order)
-      if known == nil { replays.append(replay) }
-      replay.feeds.append(feed)
-      replay.awaited = replay.awaited.subtracting(feed.inputs).union(missing)
-      replay.lanes = next.compactMap { $0.object as? DispatchLane }.filter(\.isOfMerger)
-      replay.laterPartCount = next.count
-      replay.origin = RowOrigin.current
-      _ = replay.advance(in: self)
+  private func orderedInputs(after senders: [PipelineNode], isCertain: Bool = false) -> [OrderedInput] {
+    var inputs: [OrderedInput] = []
+    for edge in senders.flatMap(dataflow.edges(from:)) where !isCertain || edge.target.certainty != .computed {
+      guard let input = OrderedInput(at: edge) else { continue }
+      let known: Int? = inputs.firstIndex { $0.order === input.order && $0.sides == input.sides }
+      if known == nil { inputs.append(input) }
+      inputs[known ?? inputs.count - 1].senders.append(edge.sender)
     }
+    return inputs
+  }
+
+  /// The inputs that get the rows of a subscription. A handler that computes names may be that of another join.
+  private func servedInputs() -> [OrderedInput] {
+    let roots: [PipelineNode] = dataflow.nodes.filter { $0.subscription?.isActive == true && dataflow.isRoot($0) }
+    return orderedInputs(after: roots + dataflow.reached(from: roots), isCertain: true)
+  }
+
+  /// The queues, joins and mergers on the way to an input. Those in a cycle would wait for each other.
+  private func stages(before input: OrderedInput, among reached: [PipelineNode]) -> [AnyObject] {
+    let before: Set<Int> = Set((input.senders + dataflow.ancestors(of: input.senders)).map(\.number))
+    let isInCycle: Bool = before.contains(input.node.number)
+    return reached.filter { before.contains($0.number) && ($0.holdsRows ? !isInCycle : $0.isQueue) }.compactMap(\.part)
+  }
+
+  /// - Precondition: called under the monitor.
+  private func add(_ feed: JoinReplay.Feed, to input: OrderedInput, awaiting missing: JoinOrder.Inputs) {
+    let known: JoinReplay? = replays.first { $0.order === input.order && $0.endTime == nil }
+    let replay: JoinReplay = known ?? JoinReplay(input.node, input.order)
+    if known == nil { replays.append(replay) }
+    replay.feeds.append(feed)
+    replay.awaited = replay.awaited.subtracting(feed.inputs).union(missing)
+    replay.origin = RowOrigin.current
+    replay.lanes = input.node.lane.map { [$0] } ?? []
+    if input.node.isJoin {
+      let later: [PipelineNode] = dataflow.reached(from: [input.node])
+      input.order.feedsWindows.store(later.contains { $0.engine?.engineKind.dropsLateRows == true }, ordering: .relaxed)
+      let next: [PipelineNode] = dataflow.reached(from: [input.node], passesQueues: false)
+      replay.lanes = next.filter(\.inputOrders.isEmpty).compactMap(\.lane).filter(\.isOfMerger)
+      replay.laterPartCount = next.count
+    }
+    _ = replay.advance(in: self)
   }
 
   /// Called when the subscriptions of some feeds have queued their stored rows, or have failed.
   func didOpen(_ feeds: [JoinReplay.Feed]) {
     guard !feeds.isEmpty else { return }
     monitor.withLock {
-      for feed in feeds {
-        feed.isOpening = false
-        guard let source = feed.source, source.remote == nil else { continue }
-        // No checkpoint has the rows that wait in a merger, so it has to wait for the end of the replay.
-        guard replays.contains(where: { !$0.lanes.isEmpty && $0.feeds.contains { $0 === feed } }) else { continue }
-        source.pipelineNode.lastInnerArrival = nextArrival()
-        schedule.update(source)
-      }
+      for feed in feeds { feed.isOpening = false }
       monitor.wakeAll()
     }
     advanceReplays()
   }
 
-  /// Waits while a merger of a pipeline holds the results of a replay, unless its joins get no rows for ten seconds.
+  /// Waits while a merger of a graph holds the results of a replay, unless no stored row is taken for ten seconds.
   /// - Throws: `.interrupted`
   func awaitMergedReplays(around node: PipelineNode) throws {
     guard !Self.isInsideNode else { return }
     var progress: Int64 = 0
     var deadline: Int64 = now + 10 * Self.patienceNanoseconds
     try wait(looksAtClock: true) {
-      let own: [JoinReplay] = replays.filter { !$0.lanes.isEmpty && $0.engine.pipelineNode.pipeline === node.pipeline }
-      let sum: Int64 = own.reduce(0) { $0 &+ $1.order.newest(0) &+ $1.order.newest(1) }
+      let own: [JoinReplay] = replays.filter { !$0.lanes.isEmpty && $0.node.owner === node.owner }
+      let sum: Int64 = own.reduce(0) { $0 &+ $1.progress }
       if exchange(&progress, with: sum) != sum { deadline = now + 10 * Self.patienceNanoseconds }
       return own.isEmpty || now >= deadline
     }
@@ -126,12 +165,11 @@ extension StreamHub {
   func release(_ ended: [JoinReplay]) {
     var pending: [JoinReplay] = ended
     while let replay = pending.popLast() {
-      let engine: StreamEngine = replay.engine
       var failure: ScriptError?
       // As a part of the pipeline, the task does not wait for a checkpoint that may be waiting for it.
       do {
-        try PipelineNode.current.withValue(engine.pipelineNode) {
-          try replay.origin.acting { if engine.usesClock { try engine.wakeIfDue() } }
+        try PipelineNode.current.withValue(replay.node) {
+          try replay.origin.acting { if let join = replay.join, join.usesClock { try join.wakeIfDue() } }
         }
       } catch { failure = ScriptError(error, at: .none) }
       pending += monitor.withLock {
@@ -139,7 +177,7 @@ extension StreamHub {
         monitor.wakeAll()
         return endedReplays()
       }
-      if let failure { notify("weir: the engine \(engine.name) failed: \(failure.text)") }
+      if let failure, let join = replay.join { notify("weir: the engine \(join.name) failed: \(failure.text)") }
     }
   }
 }

@@ -1,5 +1,4 @@
 import WeirRuntime
-import WeirSyntax
 import WeirTables
 
 /// The owners of the engines and shared tables that a handler names. Another node resolves these names anew, and must
@@ -14,12 +13,7 @@ package struct NamedTargets: Sendable {
   private var owners: [String: String] = [:]
 
   package init(of handler: borrowing Cell, in session: SessionContext) {
-    var found: Set<String> = Set(StreamNode.ids(fedBy: handler, in: session))
-    for word in Self.words(of: handler.function, in: session) {
-      if session.shared.value(word)?.table != nil { found.insert(StreamNode.Kind.table.id(word)) }
-      if EngineBoard.of(session).contains(word) { found.insert(StreamNode.Kind.engine.id(word)) }
-    }
-    ids = found.sorted()
+    ids = DataflowTargets(of: handler, in: session).ids(in: session)
     for id in ids { owners[id] = Self.owner(of: id, in: session) }
   }
 
@@ -33,28 +27,6 @@ package struct NamedTargets: Sendable {
       if session.site.users.isAdministrator(identity) { continue }
       throw KernelError.noPrivilege("`\(Self.name(in: id))` on \(session.site.alias) belongs to another user")
     }
-  }
-
-  /// The words in a function, in its fixed arguments, and in the functions that these name.
-  private static func words(of handler: Function?, in session: SessionContext) -> Set<String> {
-    var words: Set<String> = []
-    var pending: [Function] = handler.map { [$0] } ?? []
-    while let function = pending.popLast() {
-      if let partial = function as? PartialFunction {
-        pending.append(partial.target)
-        for value in partial.boundValues() {
-          if let text = value.cell.stringValue { words.insert(text) }
-          if let bound = value.cell.function { pending.append(bound) }
-        }
-      }
-      guard let script = function as? ScriptFunction else { continue }
-      let text: String = script.definition.source.text(script.definition.span)
-      for word in text.split(whereSeparator: { !($0.isLetter || $0.isNumber || $0 == "_" || $0 == "!") }) {
-        guard words.insert(String(word)).inserted, let called = session.function(named: String(word)) else { continue }
-        pending.append(called)
-      }
-    }
-    return words
   }
 
   private static func name(in id: String) -> String { String(id.drop { $0 != ":" }.dropFirst()) }

@@ -26,10 +26,9 @@ extension StreamHub {
 
   /// The topics of the subscriptions that were given an engine, without those that the running script file has made.
   fileprivate func otherTopics(feeding name: String) -> [String] {
-    let id = StreamNode.Kind.engine.id(name)
-    return monitor.withLock {
-      subscriptions.filter { $0.options.targets.contains(id) && $0.options.creator?.isOfRunningFile != true }
-        .map(\.topic)
+    monitor.withLock {
+      dataflow.writers(of: .engineName(name)).compactMap(\.subscription)
+        .filter { $0.isActive && $0.options.creator?.isOfRunningFile != true }.map(\.topic)
     }
   }
 }

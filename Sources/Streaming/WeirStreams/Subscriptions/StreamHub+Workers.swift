@@ -124,7 +124,7 @@ extension StreamHub {
       // A task that waits for the last of many messages would be woken for each.
       let isQuiet = worker.number >= 0 && !schedule.isShared && !isSimulated && subscription.goesOnQuietly
       // Stored rows are read first for the input of a join that is earlier in time, so that few of them wait in it.
-      if !replays.isEmpty, replays.contains(where: { $0.lags(subscription) }) { subscription.lastTurn = 0 }
+      if replays.contains(where: { $0.lags(subscription, among: replays) }) { subscription.lastTurn = 0 }
       schedule.endStep(of: subscription, with: outcome)
       ended = endedReplays()
       if subscription.counts.failedCalls > failedCalls {

@@ -14,6 +14,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   let notify: @Sendable (String) -> Void
   let schedule: SubscriptionSchedule
   let pipelines = PipelineGraph()
+  var dataflow: DataflowGraph { pipelines.dataflow }
   /// The subscriptions by topic.
   private(set) var topics: [String: Subscription] = [:]
   /// The subscriptions by the names of table and action; several publishers may have tables of one name.
@@ -29,7 +30,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   let workers: [StreamWorker]
   /// The receivers of dispatch engines.
   var lanes: [DispatchLane] = []
-  /// The joins that get stored rows.
+  /// The joins, mergers and functions that get stored rows.
   var replays: [JoinReplay] = []
   private var arrivalCount = 0
   /// Whether threads that append rows call the handlers themselves.
@@ -149,7 +150,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       let start = try request.remote?.open(from: first) ?? first
       let end: Int = request.remote?.storedEnd ?? request.table.endOffset
       let hasStoredRows: Bool = start != MessageBlock.latest && max(start, 0) < end
-      let feeds: [JoinReplay.Feed] = willOpen(subscription, hasStoredRows: hasStoredRows, in: session)
+      let feeds: [JoinReplay.Feed] = willOpen(subscription, hasStoredRows: hasStoredRows)
       defer { didOpen(feeds) }
       var firstOffset = 0
       try request.table.observe(with: subscription) {
@@ -242,7 +243,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       if subscription.isActive, !subscription.hasReader {
         subscription.pipelineNode.subscription = subscription
         pipelines.add(subscription.pipelineNode)
-        for node in former?.pipelineNode.neighbours ?? [] { pipelines.link(subscription.pipelineNode, to: node) }
+        for node in former?.pipelineNode.neighbours ?? [] { pipelines.tie(subscription.pipelineNode, to: node) }
         if let former { pipelines.remove(former.pipelineNode) }
       }
       if first < table.firstOffset { subscription.begin(with: RowHistory(files, first..<table.firstOffset)) }

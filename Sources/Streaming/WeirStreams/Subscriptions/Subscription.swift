@@ -136,6 +136,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     (pipelineNode, self.hasDurableSource) = (PipelineNode(hub), hasDurableSource)
     queueRowsMax = request.options.readerRowsMax ?? hub.limits.queueRowsMax
     (lastCall, number) = (hub.now, hub.nextArrival())
+    pipelineNode.addresses += [.table(ObjectIdentifier(table)), .tableName(tableName)]
+    pipelineNode.targets = request.targets
   }
 
   // MARK: Called by threads that append rows

@@ -14,10 +14,6 @@ struct SubscriptionOptions: Sendable {
   var persistsOffset = false
   /// The handler gets the offset of the last row as its second argument.
   var needsOffset = false
-  /// The ids of the `StreamNode`s that the handler was given or names.
-  var targets: [String] = []
-  /// The input of a join that the handler writes; nil if that is not known.
-  var side: Int?
   /// The source text of the handler; empty unless it is a function of a script.
   var handlerText = ""
   /// The run of a script file that has subscribed.

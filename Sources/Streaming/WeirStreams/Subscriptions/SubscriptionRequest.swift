@@ -14,6 +14,7 @@ struct SubscriptionRequest {
   var options = SubscriptionOptions()
   /// What brings the rows to `table`; nil for a table of this site.
   var remote: (any RemoteStream)?
+  var targets: DataflowTargets = DataflowTargets()
 
   func topic(at site: Site) -> String {
     StreamHub.topic(tableName, actionName, publisher: remote?.publisher ?? StreamHub.publisher(site))
