@@ -10,16 +10,23 @@ extension SessionContext {
     _ names: [String], into targetNames: [String], at span: SourceSpan,
     hint: String = "put the columns in the order of the target, with `select` or `reorderColumns!`"
   ) throws {
-    guard names.count == targetNames.count, names != targetNames else { return }
+    guard let (name, target) = Self.misplacedColumn(of: names, in: targetNames) else { return }
+    try warn(
+      .columnOrder,
+      at: span, "the column `\(name)` goes into `\(target)`, because columns are matched by position", hint: hint)
+  }
+
+  /// The first such column, and the one that it goes into.
+  package static func misplacedColumn(of names: [String], in targetNames: [String]) -> (String, String)? {
+    guard names.count == targetNames.count, names != targetNames else { return nil }
     // A value may fill its own column and another one, as in `values (price, price)`.
     let known = Set(zip(names, targetNames).filter { $0.lowercased() != $1.lowercased() }.map { $1.lowercased() })
     for (name, target) in zip(names, targetNames) {
       let lowered = name.lowercased()
       guard lowered != target.lowercased(), known.contains(lowered), !Self.isGenerated(lowered) else { continue }
-      return try warn(
-        .columnOrder,
-        at: span, "the column `\(name)` goes into `\(target)`, because columns are matched by position", hint: hint)
+      return (name, target)
     }
+    return nil
   }
 
   package func checkColumnOrder(_ names: [String], into target: any RowTarget, at span: SourceSpan) throws {

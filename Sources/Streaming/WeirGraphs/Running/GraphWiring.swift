@@ -4,10 +4,10 @@ import WeirTables
 
 /// Creates the tables, engines and subscriptions of a plan, with the built-ins that a script would call.
 ///
-///     let wiring = GraphWiring(plan, run, keptSteps: [], in: session)
+///     let wiring = GraphWiring(plan, run, keptSteps: [], origin, in: session)
 ///     try wiring.openTables(growing: [])
 ///     try wiring.createEngines(savingIn: directory)
-///     try wiring.planSubscriptions(after: [], resumes: false)
+///     try wiring.planSubscriptions(after: [], resumes: false, isChanged: false)
 ///     try wiring.subscribe()
 ///
 /// An engine writes straight to the next one. A fork is a broadcast engine, `parallelize` a dispatch engine, and
@@ -20,6 +20,7 @@ final class GraphWiring {
   private var directory: String?
   /// The indices of the steps that the last run had too. Their tables may have gained columns since.
   private let keptSteps: Set<Int>
+  private let origin: WarningOrigin
   private let session: SessionContext
   /// For each step and each of its sides, the receivers of its parallel copies.
   private var inlets: [Int: [[EmbeddedValue]]] = [:]
@@ -37,7 +38,8 @@ final class GraphWiring {
 
   private var steps: [GraphStep] { plan.definition.steps }
 
-  init(_ plan: GraphPlan, _ run: GraphRun, keptSteps: Set<Int>, in session: SessionContext) {
+  init(_ plan: GraphPlan, _ run: GraphRun, keptSteps: Set<Int>, _ origin: WarningOrigin, in session: SessionContext) {
+    self.origin = origin
     self.plan = plan
     self.run = run
     self.keptSteps = keptSteps
@@ -297,9 +299,32 @@ final class GraphWiring {
       function.undo = VariableUndo(run.variables)
     }
     if plan.values[index]["outputColumns"] == nil { function.resultNames = plan.shapes[index]?.names ?? [] }
+    if output != nil {
+      function.orderRepair = try plan.orderRepair(at: index)
+      function.checks = try resultChecks(at: index)
+    }
     let engine: EmbeddedValue = try function.makeEngine(
       name, input: try plan.inputs(of: step)[0], results: plan.shapes[index]?.columns ?? [], to: output, in: session)
     return keep(engine, name, of: index, copy: copy)
+  }
+
+  /// Compares the columns that a function passes on with those of each receiver, and returns the checks for its rows.
+  private func resultChecks(at index: Int) throws -> [ResultCheck] {
+    guard let own = plan.shapes[index] else { return [] }
+    let consumers: [GraphDefinition.Consumer] = plan.edges.successors[index]
+    let subject: String = "\(plan.definition.name), \(steps[index].title)"
+    // A fork and a merger convert the rows to the columns of the plan.
+    let isConverted: Bool = consumers.count > 1 || consumers.contains(where: \.isSynced)
+    var checks: [ResultCheck] = isConverted ? [ResultCheck(of: subject, into: "its empty result", own, origin)] : []
+    for consumer in consumers {
+      guard let shape = try receivers(consumer, copy: nil).first?.shape() else { continue }
+      let isAlike: Bool =
+        shape.names == own.names && shape.columns.elementsEqual(own.columns) { $0.scalarTag == $1.scalarTag }
+      if isConverted, isAlike { continue }
+      checks.append(ResultCheck(of: subject, into: steps[consumer.index].title, shape, origin))
+      try checks.last?.checkNames(own.names)
+    }
+    return checks
   }
 
   private func createDispatcher(_ step: GraphStep, at index: Int, copies: [Int?]) throws -> EmbeddedValue {

@@ -19,6 +19,9 @@ final class ScriptStep: BatchFunction {
   var undo: VariableUndo?
   /// Whether a single row that fails may come again too, from a dead-letter table.
   var undoesSingleRows: Bool = false
+  var orderRepair: OrderRepair?
+  /// One for each receiver that converts the results.
+  var checks: [ResultCheck] = []
   private var isRetrying: Bool = false
 
   init(_ engine: String, _ values: StepValues, _ variables: GraphVariables, in author: SessionContext) throws {
@@ -70,16 +73,31 @@ final class ScriptStep: BatchFunction {
   func setRetrying(_ isRetrying: Bool) { self.isRetrying = isRetrying }
 
   func results(for rows: TableSnapshot) throws -> [Vector] {
-    var returned: TableSnapshot?
-    if let undo {
-      try undo.attempt(savesValues: isRetrying || undoesSingleRows || rows.rowCount > 1) { returned = try call(rows) }
-    } else {
-      returned = try call(rows)
+    guard let undo else { return try orderedResults(for: rows) }
+    var columns: [Vector] = []
+    try undo.attempt(savesValues: isRetrying || undoesSingleRows || rows.rowCount > 1) {
+      columns = try orderedResults(for: rows)
     }
-    guard let result = returned else { return [] }
-    guard result.names != resultNames, result.names.count == resultNames.count else { return result.columns }
-    let order: [Int] = resultNames.compactMap { result.columnIndex($0) }
-    return order.count == resultNames.count ? order.map { result.columns[$0] } : result.columns
+    return columns
+  }
+
+  private func orderedResults(for rows: TableSnapshot) throws -> [Vector] {
+    try orderRepair?.results(for: rows, checkedResults) ?? checkedResults(for: rows)
+  }
+
+  private func checkedResults(for rows: TableSnapshot) throws -> [Vector] {
+    guard let result = try call(rows) else { return [] }
+    var columns: [Vector] = result.columns
+    if result.names != resultNames, result.names.count == resultNames.count {
+      let order: [Int] = resultNames.compactMap { result.columnIndex($0) }
+      if order.count == resultNames.count {
+        columns = order.map { result.columns[$0] }
+      } else {
+        for check in checks { try check.checkNames(result.names) }
+      }
+    }
+    for check in checks { try check.checkValues(columns) }
+    return columns
   }
 }
 

@@ -231,7 +231,7 @@ final class GraphStart {
   }
 
   private func build(_ plan: GraphPlan, _ origin: WarningOrigin) throws {
-    let wiring: GraphWiring = GraphWiring(plan, run, keptSteps: keptSteps(), in: session)
+    let wiring: GraphWiring = GraphWiring(plan, run, keptSteps: keptSteps(), origin, in: session)
     self.wiring = wiring
     try wiring.openTables(growing: growingOutputs())
     let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
