@@ -14,6 +14,10 @@ final class GraphChange {
   private(set) var subscriptions: [GraphSubscription] = []
   /// The subscriptions of the former graph, likewise.
   private(set) var formerSubscriptions: [GraphSubscription]
+  /// Whether a subscription may skip the rows that retention has removed.
+  var allowsGap: Bool = false
+  /// For each table, the most rows that a subscription skips.
+  private var gaps: [String: Int] = [:]
   private let isSaved: Bool
   private let plan: GraphPlan
   private let old: GraphLayout
@@ -204,7 +208,12 @@ final class GraphChange {
     for (step, own) in wanted where !own.isEmpty && !own.contains(where: { max($0, 0) == max(offset, 0) }) {
       noteLoss(of: step, "has read more rows of `\(tableName)` than another step that now shares its subscription")
     }
-    try requireOffset(min(offset, table.endOffset), of: route)
+    let available: Int = try StreamHub.firstAvailableOffset(of: table)
+    if allowsGap, (0..<available).contains(offset) {
+      gaps[tableName] = max(gaps[tableName] ?? 0, available - offset)
+      return carry(available, to: index)
+    }
+    try route.requireResuming(at: offset, in: table, of: new.definition)
     carry(offset, to: index)
   }
 
@@ -302,6 +311,10 @@ final class GraphChange {
         .value, "\(name) cannot resume its checkpoint: " + reasons.joined(separator: "; "),
         hint: "`startStreamGraph` starts the former graph, and `\"\(GraphSettings.lossKey.name)\": true` in the "
           + "dictionary of `submit` lets these steps start empty")
+    }
+    for table in gaps.keys.sorted() {
+      session.notify(
+        "weir: \(name) keeps its states, and skips \(gaps[table] ?? 0) rows that retention has removed from \(table)")
     }
     let emptied: [GraphStep] = lost.filter { formerSteps[$0].map(states.has) == true }.map { new.steps[$0] }
     try warn(

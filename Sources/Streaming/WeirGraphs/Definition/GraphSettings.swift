@@ -25,8 +25,9 @@ struct GraphSettings {
     Key(name: "maxRetainedCheckpoints", usual: 3, range: 1...1024),
   ]
 
-  /// An option of one `submit`, which is not stored.
+  /// The options of one `submit`, which are not stored.
   static let lossKey: Key = Key(name: "allowNonRestoredState", usual: 0, range: 0...1)
+  static let gapKey: Key = Key(name: "allowSourceGap", usual: 0, range: 0...1)
 
   static let subscriptionKeys: [Key] = [
     Key(name: "subscription.batchSize", usual: 0, range: 0...Int(Int32.max)),

@@ -65,7 +65,7 @@ enum GraphMethods {
     Builtin("submit(self, [checkpointConfig])") { call in
       var settings: GraphSettings = GraphSettings()
       if call.has(1), !call[1].isVoid {
-        try settings.read(call[1], keys: GraphSettings.checkpointKeys + [GraphSettings.lossKey])
+        try settings.read(call[1], keys: GraphSettings.checkpointKeys + [GraphSettings.lossKey, GraphSettings.gapKey])
       }
       try GraphBoard.of(call.session).submit(try call.graph().definition, settings, call)
       return .missing

@@ -424,8 +424,9 @@ final class GraphWiring {
   /// - Parameters:
   ///   - former: the subscriptions that go on from an earlier run, if they store their offsets.
   ///   - resumes: whether the checkpoint of that run is restored.
+  ///   - isChanged: whether `former` has the offsets at which they go on, in place of the stored ones.
   /// - Returns: the sources whose present rows will be read.
-  func planSubscriptions(after former: [GraphSubscription], resumes: Bool) throws -> [String] {
+  func planSubscriptions(after former: [GraphSubscription], resumes: Bool, isChanged: Bool) throws -> [String] {
     var replayed: Set<String> = []
     for route in try plan.layout().routes {
       let table: Table? = session.shared.value(route.table.name)?.table
@@ -435,12 +436,15 @@ final class GraphWiring {
       let known: Int? = resumes || first == -2 ? former.first { $0.isOf(route) }?.firstOffset : nil
       // A crash may have taken the last rows of the table.
       let start: Int = known.map { min($0, end) } ?? first
-      if known == nil, !route.isInner, let table {
-        try route.table.explaining(of: plan.definition.name) { try StreamHub.requireOffset(start, in: table) }
+      let subscription: GraphSubscription = try GraphSubscription(
+        table: route.table.name, action: route.action, firstOffset: start, isInner: route.isInner
+      ).resolved(in: session)
+      let stored: Int? = known == nil || isChanged ? nil : try subscription.storedOffset(in: session)
+      if let table {
+        try route.checkStart(
+          at: stored.map { $0 + 1 } ?? start, in: table, of: plan.definition, isNew: known == nil, origin)
       }
-      run.subscriptions.append(
-        try GraphSubscription(table: route.table.name, action: route.action, firstOffset: start, isInner: route.isInner)
-          .resolved(in: session))
+      run.subscriptions.append(subscription)
       let receiver: EmbeddedValue = receivers(route.consumer, copy: nil)[route.copy]
       handlers.append((route, try writer(for: receiver, of: route.consumer.index)))
     }

@@ -29,6 +29,8 @@ final class GraphStart {
   private var former: GraphEntry?
   /// Whether steps may start without the states that they cannot resume.
   private let allowsLoss: Bool
+  /// Whether subscriptions may skip the rows that retention has removed.
+  private let allowsGap: Bool
   private let occasion: Occasion
   private let caller: SessionContext
   private let session: SessionContext
@@ -44,6 +46,7 @@ final class GraphStart {
     self.occasion = occasion
     var own: GraphEntry = entry
     allowsLoss = own.record.settings.given.removeValue(forKey: GraphSettings.lossKey.name) == 1
+    allowsGap = own.record.settings.given.removeValue(forKey: GraphSettings.gapKey.name) == 1
     self.entry = own
     self.former = former
     self.caller = caller
@@ -200,6 +203,7 @@ final class GraphStart {
     let directory: String? = record.isSaved ? folder.checkpoint(of: record) : nil
     let change: GraphChange = try GraphChange(
       from: record, savedIn: directory, to: entry.record.definition, plan, in: session)
+    change.allowsGap = allowsGap
     if record.isSaved == isSaved { try change.resume() } else { try change.discardCheckpoint() }
     try change.check(allowsLoss: allowsLoss && mayAdaptColumns, origin)
     guard record.isSaved == isSaved else { return nil }
@@ -244,7 +248,7 @@ final class GraphStart {
     try wiring.createEngines(savingIn: try prepareCheckpoint(for: change))
     let keepsOffsets: Bool = !isFresh && isSaved == former?.record.isSaved
     let replayed: [String] = try wiring.planSubscriptions(
-      after: keepsOffsets ? change?.subscriptions ?? earlier : [], resumes: resumes)
+      after: keepsOffsets ? change?.subscriptions ?? earlier : [], resumes: resumes, isChanged: change != nil)
     if attempt == .formerColumns {
       try origin.warn(
         .fewerColumns, "\(entry.name) does not read the columns that its tables have gained",
