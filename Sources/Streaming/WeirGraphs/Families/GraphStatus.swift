@@ -15,7 +15,7 @@ extension GraphCatalog {
       try columns.text("id") { $0.entry?.record.owner.id ?? "" }
       try columns.text("fqn") { $0.name }
       try columns.text("status") { $0.entry?.status ?? "failed" }
-      try columns.text("semantics") { $0.entry?.semantics ?? "" }
+      try columns.text("semantics") { $0.entry?.semantics(in: call.session) ?? "" }
       try columns.text("checkpointConfig") { $0.entry?.record.settings.checkpointJSON ?? "" }
       try columns.text("tasks") { $0.entry?.tasksJSON(at: site) ?? "" }
       try columns.number("createTime", .timestamp) { $0.entry?.record.created }
@@ -33,7 +33,7 @@ extension GraphCatalog {
       try columns.text("meta") { entry in
         GraphJSON.object([
           "id": GraphJSON.string(entry.record.owner.id), "status": GraphJSON.string(entry.status),
-          "semantics": GraphJSON.string(entry.semantics), "tasks": entry.tasksJSON(at: site),
+          "semantics": GraphJSON.string(entry.semantics(in: call.session)), "tasks": entry.tasksJSON(at: site),
           "createTime": GraphJSON.string(Cell.integer(Int64(entry.record.created), .timestamp).text),
           "reason": GraphJSON.string(entry.reason),
         ])
@@ -149,7 +149,7 @@ extension GraphCatalog {
       graph.targets = entry.record.definition.steps.filter { $0.isSubscribed && $0.inputs.isEmpty }
         .map { StreamNode.Kind.table.id($0.name) }
       graph.error = entry.reason
-      graph.semantics = entry.semantics
+      graph.semantics = entry.semantics(in: session)
       graph.health = entry.run?.health ?? ""
       var rowsBySource: [String: Int] = [:]
       for subscription in entry.run?.subscriptions ?? [] {
@@ -235,10 +235,22 @@ extension GraphEntry {
     return checkpoint ?? run?.stepError ?? ""
   }
 
-  fileprivate var semantics: String {
+  fileprivate func semantics(in session: SessionContext) -> String {
+    let definition: GraphDefinition = record.definition
     let isSaved: Bool = record.settings.hasCheckpoints && record.isSaved
-    let dropsRepeats: Bool = record.definition.hasKeyedOutputs && run?.replay.mayRepeatKeys != true
-    return isSaved && dropsRepeats ? "exactly-once" : "at-least-once"
+    guard isSaved, definition.hasKeyedOutputs, run?.replay.mayRepeatKeys != true,
+      UnrepeatableStep.sharedOutputs(of: definition, at: session.site).isEmpty
+    else { return "at-least-once" }
+    return isRepeatable ?? hasRepeatableSteps(beside: session) ? "exactly-once" : "at-least-once"
+  }
+
+  /// For a graph of an earlier process. One whose values cannot be read cannot start, and so repeats nothing.
+  private func hasRepeatableSteps(beside session: SessionContext) -> Bool {
+    let helper: SessionContext = SessionFactory.helper(of: session, output: SilentOutput())
+    let steps: [UnrepeatableStep]? = try? helper.enterFromOutside {
+      try UnrepeatableStep.all(in: record.definition, session: helper)
+    }
+    return steps?.isEmpty != false
   }
 
   /// A running graph is one task of this node.

@@ -16,6 +16,8 @@ struct GraphEntry: @unchecked Sendable {
   var failure: String?
   /// A replicated table for which the start of the server has put it off.
   var awaitedTable: String?
+  /// Whether it has no `UnrepeatableStep`; nil until a start has looked.
+  var isRepeatable: Bool?
 
   var name: String { record.name }
   var isDestroyed: Bool { record.wish == .destroyed }
@@ -29,9 +31,13 @@ final class GraphBoard: SiteService, Sendable {
   /// The errors of the files that cannot be read, by the names of their graphs; nil before the folder is read.
   private let damage: Mutex<[String: String]?> = Mutex(nil)
   private let isInCluster: Bool
+  private let replicaWriters: ReplicaWriters?
+  private let alias: String
 
   private init(_ site: Site) {
     isInCluster = site.network != nil
+    replicaWriters = (site.network as? any PublishingNetwork)?.replicaWriters
+    alias = site.alias
     site.users.observe { [weak self, weak site] in
       guard let self, let site else { return }
       for entry in self.all where entry.record.owner.isDeleted(at: site) { entry.run?.disown() }
@@ -64,6 +70,8 @@ final class GraphBoard: SiteService, Sendable {
   var unreadable: [String: String] { damage.withLock { $0 ?? [:] } }
 
   private func put(_ entry: GraphEntry) {
+    let outputs: [GraphStep] = entry.isDestroyed ? [] : entry.record.definition.replicatedOutputs
+    replicaWriters?.set(Set(outputs.map(\.name)), of: entry.name, on: alias)
     // The former entry is released after the lock.
     _ = entries.withLock { $0.updateValue(entry, forKey: entry.name) }
   }

@@ -240,6 +240,7 @@ final class GraphStart {
     try wiring.openTables(growing: growingOutputs())
     let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
     if occasion == .submission { try plan.checkUpdates(origin) }
+    try checkSemantics(origin)
     let change: GraphChange? = try planChange(plan, origin)
     guard mayAdaptColumns || !plan.definition.steps.contains(where: plan.ignoresColumns) else {
       throw KernelError.shape("a step of \(entry.name) cannot take the columns that its tables have gained")
@@ -294,6 +295,18 @@ final class GraphStart {
     do { try folder.removeCheckpoints(except: entry.record) } catch {
       caller.notify(
         "weir: the former checkpoint of \(entry.name) is not removed: \(ScriptError(error, at: .none).text)")
+    }
+  }
+
+  /// Warns of the steps that alone keep a submitted graph from being exactly-once.
+  private func checkSemantics(_ origin: WarningOrigin) throws {
+    let definition: GraphDefinition = entry.record.definition
+    guard definition.hasKeyedOutputs else { return }
+    let steps: [UnrepeatableStep] = try UnrepeatableStep.all(in: definition, session: session)
+    entry.isRepeatable = steps.isEmpty
+    guard isSaved, occasion == .submission else { return }
+    for step in steps + UnrepeatableStep.sharedOutputs(of: definition, at: session.site) {
+      try step.warn(in: entry.name, origin)
     }
   }
 

@@ -3,6 +3,9 @@ import WeirTables
 
 /// A cluster whose nodes publish their stream tables to each other.
 package protocol PublishingNetwork: SiteNetwork {
+  /// Nil after the end of the cluster.
+  var replicaWriters: ReplicaWriters? { get }
+
   /// The stream table that a node publishes under a name.
   /// - Parameters:
   ///   - action: the name of the subscription.
