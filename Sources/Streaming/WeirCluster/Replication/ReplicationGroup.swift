@@ -106,7 +106,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     if isServed {
       // Time still has to advance, or an exchange of messages could keep the timers from firing.
       network.usual.delayMin = 1000
-      network.usual.delayMax = 1
+      network.usual.delaySpread = 1
     }
     founders = RaftMembership(voters: definition.members, learners: definition.learners)
     for node in nodes {
@@ -470,7 +470,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   // MARK: Leadership
 
   /// Called behind each step of a server.
-  func survivesSending(_ id: NodeID) -> Bool {
+  func didSend(_ id: NodeID) {
     noteState(of: id)
     // Its own first entry comes after all that earlier leaders have committed. (A copy of `node` would be expensive.)
     let leads =
@@ -479,12 +479,11 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     if !publications.isEmpty, servers[id].node.role == .preCandidate || servers[id].node.role == .candidate {
       withdrawPublications { $0.node == id }
     }
-    guard leads != leading.contains(id) else { return true }
+    guard leads != leading.contains(id) else { return }
     if leads { leading.insert(id) } else { leading.remove(id) }
     if !leads { withdrawPublications { $0.node == id } }
     if isServed { loop.announce() }
     didChangeRole(of: id)
-    return true
   }
 
   // MARK: Answers

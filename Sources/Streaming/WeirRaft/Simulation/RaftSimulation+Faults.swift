@@ -47,10 +47,9 @@ extension RaftSimulation {
     step(leader, .transferLeadership(to: target))
   }
 
-  package mutating func survivesSending(_ id: NodeID) -> Bool {
-    guard crashesBehindVotes, servers[id].effects.messages.contains(where: \.isVote) else { return true }
+  package mutating func didSend(_ id: NodeID) {
+    guard crashesBehindVotes, servers[id].effects.messages.contains(where: \.isVote) else { return }
     crash(id, for: plan.raft.heartbeatInterval / 100)
-    return false
   }
 
   mutating func crash(_ id: NodeID, for duration: Int64) {

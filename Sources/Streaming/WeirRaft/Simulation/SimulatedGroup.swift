@@ -44,9 +44,8 @@ package protocol SimulatedGroup {
   mutating func takeProposal(_ ticket: Int, _ outcome: ProposalOutcome, on id: NodeID)
   /// - Parameter index: nil for a read to try again elsewhere.
   mutating func takeRead(_ ticket: Int, _ index: LogIndex?, on id: NodeID)
-  /// Called when the messages of a step are on their way.
-  /// - Returns: false when the server has crashed after sending.
-  mutating func survivesSending(_ id: NodeID) -> Bool
+  /// Called when the messages of a step are on their way. It may crash the server, before that writes.
+  mutating func didSend(_ id: NodeID)
   /// Hands a write to a real disk, and schedules `event` when that has synced it.
   /// - Returns: false where the simulated disk is the only one.
   mutating func write(_ write: RaftWrite, of id: NodeID, then event: ServerEvent) -> Bool
@@ -55,7 +54,7 @@ package protocol SimulatedGroup {
 }
 
 extension SimulatedGroup {
-  package mutating func survivesSending(_ id: NodeID) -> Bool { true }
+  package mutating func didSend(_ id: NodeID) {}
   package mutating func write(_ write: RaftWrite, of id: NodeID, then event: ServerEvent) -> Bool { false }
   package mutating func stopAfterDiskError(_ id: NodeID) { crash(id) }
   package func name(of id: NodeID) -> String { "\(id)" }
@@ -152,7 +151,8 @@ extension SimulatedGroup {
       takeRead(ticket, index, on: id)
     }
     for place in servers[id].effects.messages.indices { send(servers[id].effects.messages[place]) }
-    guard survivesSending(id) else { return }
+    didSend(id)
+    guard servers[id].isUp else { return }
     beginWrite(of: id)
     wake(id, at: servers[id].clock.moment(of: servers[id].node.wakeTime))
     writeSnapshotIfDue(on: id)

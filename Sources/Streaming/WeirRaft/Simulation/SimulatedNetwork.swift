@@ -61,7 +61,7 @@ package struct SimulatedNetwork {
     if isBad { (lost, late) = (NetworkQuality.bad.lostPercent, NetworkQuality.bad.latePercent) }
     if chance(lost) { return nil }
     if chance(late) { return Int64(random.next(below: UInt64(lateMax))) }
-    return usual.delayMin + Int64(random.next(below: UInt64(usual.delayMax)))
+    return usual.delayMin + Int64(random.next(below: UInt64(usual.delaySpread)))
   }
 
   mutating func isRepeated() -> Bool { chance(isBad ? NetworkQuality.bad.repeatedPercent : usual.repeatedPercent) }

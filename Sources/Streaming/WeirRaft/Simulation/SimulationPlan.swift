@@ -60,9 +60,9 @@ package struct SimulationPlan: Sendable {
     clockDriftMillionths = Int64(random.next(below: 8_000))
     sessionTimeout = timeout * 40
     hasFiles = random.next(below: 16) == 0
-    network.delayMax = timeout / [300, 30, 8][Int(random.next(below: 3))]
+    network.delaySpread = timeout / [300, 30, 8][Int(random.next(below: 3))]
     // An append takes four messages and a sync. Twice as many sessions leave room for retries.
-    let latency = network.delayMax * 2 + timeout / 100
+    let latency = network.delaySpread * 2 + timeout / 100
     let interval = 1_000_000_000 * Int64(Self.callsPerRead - 1) / Int64(Self.callsPerRead) / Int64(appendsPerSecond)
     sessionCount = Self.clientCount * (1 + Int(latency * 2 / interval) / Self.clientCount)
     callInterval = interval * Int64(sessionCount)
@@ -91,7 +91,8 @@ package struct SimulationPlan: Sendable {
 /// How the network treats a message.
 package struct NetworkQuality: Sendable {
   package var delayMin: Int64 = 100_000
-  package var delayMax: Int64 = 2_000_000
+  /// A message takes less than this in addition to `delayMin`.
+  package var delaySpread: Int64 = 2_000_000
   package var lostPercent: UInt64 = 0
   package var repeatedPercent: UInt64 = 0
   /// Messages that take up to ten election timeouts.
