@@ -96,14 +96,32 @@ package final class DiskSnapshot: @unchecked Sendable {
     }
   }
 
+  /// Waits for an instant at which no change of the disk runs, but for a tenth of a second at most.
+  static func awaitRunningChanges() {
+    for _ in 0..<2000 {
+      let count: Int = unobservedCount.load(ordering: .sequentiallyConsistent)
+      guard count + observedCount.load(ordering: .sequentiallyConsistent) > 0 else { return }
+      SystemClock.pause(nanoseconds: 50_000)
+    }
+  }
+
   // MARK: Changes
 
   /// Whether a snapshot is open. A write to mapped memory asks only this: a part of it is what a kill leaves, too.
   static var isOpen: Bool { isActive.load(ordering: .acquiring) }
 
-  /// Runs one change of the disk.
+  /// Runs one change of the disk. It runs twice if it meets a full disk, and the task may use a `DiskReserve`.
   /// - Parameter keep: saves the old state; called only while a snapshot is open.
   static func changing<Value>(
+    keep: (DiskSnapshot) -> Void, _ change: () throws(HostError) -> Value
+  ) throws(HostError) -> Value {
+    do { return try counting(keep: keep, change) } catch {
+      guard error.cause == .diskFull, DiskReserve.lendToTask() else { throw error }
+      return try counting(keep: keep, change)
+    }
+  }
+
+  private static func counting<Value>(
     keep: (DiskSnapshot) -> Void, _ change: () throws(HostError) -> Value
   ) throws(HostError) -> Value {
     while true {

@@ -94,6 +94,7 @@ package final class LocalDisk: Disk {
 
   package func remove(_ path: String) throws(HostError) {
     try changeEntries("remove", [path]) { unlink(LocalDisk.native(path)) }
+    DiskReserve.didRemoveFile()
   }
 
   package func removeDirectory(_ path: String) throws(HostError) {

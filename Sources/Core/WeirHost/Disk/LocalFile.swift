@@ -6,9 +6,12 @@ final class LocalFile: OpenFile {
   let descriptor: Int32
   /// Pipes, terminals and the streams of this process have no offsets: bytes are read and written one after the other.
   private let isStream: Bool
+  /// Whether its size is that of the zeros that a `LocalSharedFile` adds in advance.
+  let growsAhead: Bool
 
-  init(_ path: String, flags: Int32, isPrivate: Bool = false) throws(HostError) {
+  init(_ path: String, flags: Int32, isPrivate: Bool = false, growsAhead: Bool = false) throws(HostError) {
     self.path = path
+    self.growsAhead = growsAhead
     let inherited = LocalFile.inheritedDescriptor(path)
     // A second open of `/dev/stdout` would empty the file that the shell has put there.
     descriptor =
@@ -27,6 +30,7 @@ final class LocalFile: OpenFile {
     self.path = path
     self.descriptor = descriptor
     isStream = false
+    growsAhead = false
   }
 
   /// Opens a file under a descriptor above 2: in a program whose standard output is closed, printed text would
@@ -95,6 +99,7 @@ final class LocalFile: OpenFile {
   }
 
   private func writeAll(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(HostError) {
+    try DiskReserve.willWrite(offset..<offset + bytes.count, of: self)
     var done = 0
     while done < bytes.count {
       let count = pwrite(descriptor, bytes.baseAddress! + done, bytes.count - done, off_t(offset + done))

@@ -10,13 +10,15 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
   private var window = UnsafeMutableRawBufferPointer(start: nil, count: 0)
   /// The offset in the file at which the window begins.
   private var windowStart = 0
+  /// A write beyond this offset tells `DiskReserve` how much of the file is used.
+  private var notedEnd: Int = 0
 
   /// Large enough that growing costs little per byte, small enough that an idle file wastes little.
   private static let windowBytes = 4 << 20
   /// Windows begin at multiples of it: a multiple of every page size in use.
   private static let alignment = 1 << 16
 
-  init(_ path: String) throws(HostError) { file = try LocalFile(path, flags: O_RDWR) }
+  init(_ path: String) throws(HostError) { file = try LocalFile(path, flags: O_RDWR, growsAhead: true) }
 
   deinit { unmap() }
 
@@ -28,6 +30,10 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
 
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(HostError) {
     guard let source = bytes.baseAddress else { return }
+    if offset + bytes.count > notedEnd {
+      notedEnd = offset + bytes.count + Self.alignment / 2
+      try DiskReserve.willFill(file, upTo: offset + bytes.count)
+    }
     if offset < windowStart || offset + bytes.count > windowStart + window.count {
       try moveWindow(to: offset, byteCount: bytes.count)
     }
@@ -54,10 +60,11 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
     let start = offset / Self.alignment * Self.alignment
     let end = (offset + byteCount + Self.alignment - 1) / Self.alignment * Self.alignment
     var count = max(end - start, Self.windowBytes)
-    do { try reserve(start + count) } catch {
+    do { try DiskReserve.withoutLoan { () throws(HostError) in try reserve(start + count) } } catch {
+      guard error.cause == .diskFull else { throw error }
       // On a full disk the window ends with the file.
+      try reserve(offset + byteCount)
       count = try file.size() - start
-      guard error.cause == .diskFull, start + count >= offset + byteCount else { throw error }
     }
     let region = mmap(nil, count, PROT_READ | PROT_WRITE, MAP_SHARED, file.descriptor, off_t(start))
     guard let region, region != MAP_FAILED else { throw .last("map", path) }

@@ -26,6 +26,7 @@ package final class Database: Sendable {
   var threads: any Threads { home.threads }
   var locks: LockManager { home.locks }
   var entropy: any Entropy { home.entropy }
+  var reserve: DiskReserve { home.reserve }
   /// Of a local database; one under the home directory lives by that one's.
   let lock: (any FileLock)?
   private let home: DatabaseHome
@@ -208,6 +209,7 @@ package final class Database: Sendable {
       }
       state.withLock { $0 = next }
       renewInventoryEntry()
+      reserve.cover(manifest: manifest)
       return result
     }
   }

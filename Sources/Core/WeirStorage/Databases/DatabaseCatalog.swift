@@ -306,6 +306,10 @@ package final class DatabaseCatalog: Sendable {
 
   /// Drops a database durably, after its writers have finished. Its files are deleted when their last readers end.
   package func drop(_ directory: String, ifExists: Bool = false) throws {
+    try home.reserve.freeingSpace { try dropDatabase(directory, ifExists: ifExists) }
+  }
+
+  private func dropDatabase(_ directory: String, ifExists: Bool) throws {
     var isDone = try dropIfDamaged(directory)
     while !isDone, let database = try ifExists ? existing(directory) : database(directory) {
       try AccessGate.require(.drop, to: database.secured())
@@ -499,6 +503,10 @@ package final class DatabaseCatalog: Sendable {
   /// Drops a table after its writers have finished. Other tables can be opened meanwhile.
   package func dropTable(_ name: String, in database: Database, ifExists: Bool = false) throws {
     try AccessGate.require(.drop, to: database.secured(table: name))
+    try home.reserve.freeingSpace { try removeTable(name, in: database, ifExists: ifExists) }
+  }
+
+  private func removeTable(_ name: String, in database: Database, ifExists: Bool) throws {
     try reserving([name], in: database) {
       if ifExists, database.tableNumber(name) == nil { return }
       if let number = try damagedTable(name, in: database) {

@@ -25,6 +25,7 @@ package final class DatabaseHome: Sendable {
   let entropy: any Entropy
   let locks = LockManager()
   package let backupLock: BackupLock
+  package let reserve: DiskReserve
   private let state = Mutex(State())
 
   private struct State {
@@ -44,6 +45,7 @@ package final class DatabaseHome: Sendable {
     self.threads = threads
     self.entropy = entropy
     backupLock = BackupLock(locks)
+    reserve = DiskReserve(in: directory)
   }
 
   /// The directory, made and taken for this process.
@@ -53,8 +55,18 @@ package final class DatabaseHome: Sendable {
     try state.withLock { state in
       guard state.lock == nil else { return }
       state.lock = try Simulation.keepingTurn { try DatabaseHome.take(directory, disk) }
+      if disk is LocalDisk { reserve.open() }
     }
     return directory
+  }
+
+  /// Sizes the reserve for the manifests of the databases that are not open yet.
+  package func coverManifests() throws {
+    for folder in try disk.paths(in: FilePath.join(directory, "dfs"), of: .directory) {
+      for name in try disk.list(folder) where name.hasSuffix(".manifest") {
+        reserve.cover(manifest: FilePath.join(folder, name))
+      }
+    }
   }
 
   /// Whether this process has taken the directory.

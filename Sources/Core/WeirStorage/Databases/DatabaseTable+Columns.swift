@@ -43,7 +43,7 @@ extension DatabaseTable {
       }
       // A drop is a way to free a full disk, and to get rid of a damaged column.
       do { try drop(erases: true) } catch let error as KernelError where error.cause?.preventsErasure == true {
-        try drop(erases: false)
+        try database.reserve.freeingSpace(leavesHalf: true) { try drop(erases: false) }
         SpareNotice.give("the dropped values stay in some files until a compaction, because \(error.text)")
       }
     }
@@ -100,7 +100,7 @@ extension DatabaseTable {
   /// Removes all rows.
   package func truncate() throws {
     try check(.delete)
-    try altering { try publish { $0.partitions = PartitionMap() } }
+    try database.reserve.freeingSpace { try altering { try publish { $0.partitions = PartitionMap() } } }
   }
 
   func checkDropOfPartitions() throws {

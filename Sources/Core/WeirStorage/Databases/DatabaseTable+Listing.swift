@@ -62,7 +62,15 @@ extension DatabaseCatalog {
   package func dropPartitions(
     _ paths: [String], of tables: [DatabaseTable], in database: Database, values: Vector?
   ) throws {
-    if tables.count == 1, values == nil { return try tables[0].dropPartitions(paths) }
+    try home.reserve.freeingSpace {
+      if tables.count == 1, values == nil { return try tables[0].dropPartitions(paths) }
+      try commitDrop(of: paths, from: tables, in: database, values: values)
+    }
+  }
+
+  private func commitDrop(
+    of paths: [String], from tables: [DatabaseTable], in database: Database, values: Vector?
+  ) throws {
     try commit(in: database) { commit in
       for table in tables {
         try table.checkDropOfPartitions()

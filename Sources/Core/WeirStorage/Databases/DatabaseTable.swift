@@ -98,6 +98,7 @@ package final class DatabaseTable: HeapObject, Sendable {
       }
       for file in step.removed { file.drop() }
       adopt(step)
+      database.reserve.cover(manifest: database.manifestPath(of: number))
     }
   }
 

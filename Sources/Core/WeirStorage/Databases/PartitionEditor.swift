@@ -63,11 +63,14 @@ extension DatabaseTable {
     _ body: (PartitionEditor) throws -> Void
   ) throws {
     try check(operation)
-    try write(choosing: choose) { view, chosen, write in
-      let editor = PartitionEditor(view, chosen.sorted(), write)
-      try body(editor)
-      write = editor.write
+    func edit() throws {
+      try write(choosing: choose) { view, chosen, write in
+        let editor = PartitionEditor(view, chosen.sorted(), write)
+        try body(editor)
+        write = editor.write
+      }
     }
+    if case .delete = operation { try database.reserve.freeingSpace(leavesHalf: true, edit) } else { try edit() }
   }
 
   package func update(

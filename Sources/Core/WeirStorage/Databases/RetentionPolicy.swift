@@ -100,11 +100,15 @@ extension DatabaseCatalog {
     let clocks = home.disk is MemoryDisk ? [clock] : [clock, Host.system.clock]
     let labels = policy.expiredLabels(in: database.levels, at: clocks.map { $0.localNanoseconds() })
     guard !labels.isEmpty else { return }
+    try home.reserve.freeingSpace { try dropPartitions(labelled: labels, at: policy.level, of: database) }
+  }
+
+  private func dropPartitions(labelled labels: Set<String>, at level: Int, of database: Database) throws {
     try withTables(nil, in: database) { tables in
       try commit(in: database) { commit in
         for table in tables {
           let expired = table.current.partitions.all.filter {
-            $0.labels.count > policy.level && labels.contains($0.labels[policy.level])
+            $0.labels.count > level && labels.contains($0.labels[level])
           }
           let paths = expired.map(\.path)
           if !paths.isEmpty { commit.write(to: table) { $0.removeRows(in: paths) } }

@@ -16,7 +16,8 @@ extension AdminCatalog {
       if try call.session.databases.schemas.exists(name) {
         try call.session.catalog.graphs?.dropCatalog(name, call.session)
       }
-      try call.session.databases.schemas.drop(name)
+      let databases = call.session.databases
+      try databases.home.reserve.freeingSpace { try databases.schemas.drop(name) }
       if call.session.schemaCatalog == name { call.session.schemaCatalog = "" }
       return .missing
     },
@@ -37,7 +38,8 @@ extension AdminCatalog {
       return .missing
     }.namingSchemas("catalog", "schema"),
     Builtin("dropSchema(catalog, schema)") { call in
-      try call.session.databases.schemas.remove(try call.string(1), from: try call.string(0))
+      let (databases, catalog, schema) = (call.session.databases, try call.string(0), try call.string(1))
+      try databases.home.reserve.freeingSpace { try databases.schemas.remove(schema, from: catalog) }
       return .missing
     },
     Builtin("renameSchema(catalog, oldSchema, newSchema)") { call in

@@ -76,7 +76,7 @@ final class WideStore: @unchecked Sendable {
   func drop(_ table: WideTable) throws {
     // A drop that fails late has taken place.
     defer { table.endFeedIfDropped() }
-    try lock.withLock { try table.drop() }
+    try home.reserve.freeingSpace { try lock.withLock { try table.drop() } }
   }
 
   /// Drops a table whose manifest is corrupt or missing.
