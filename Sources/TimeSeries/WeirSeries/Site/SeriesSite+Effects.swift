@@ -11,10 +11,13 @@ extension SeriesSite {
   func commit(_ effects: [SeriesEffect]) throws -> Int {
     guard !effects.isEmpty else { return 0 }
     if hasRefusedDatabases { for effect in effects { try store(changedBy: effect)?.requireReadable() } }
-    let record: Int
+    var record: Int = 0
     do { record = try self.record(effects) } catch let error as KernelError where error.cause == .diskFull {
-      guard effects.allSatisfy(\.isDrop), segments.releaseReserve() else { throw error }
-      record = try self.record(effects)
+      guard effects.allSatisfy(\.isRemoval) else { throw error }
+      try freeingSpace(leavesHalf: !effects.allSatisfy(\.isDrop)) {
+        if effects.allSatisfy(\.isDrop) { segments.releaseReserve() }
+        record = try self.record(effects)
+      }
     }
     var isUndone = false
     do {

@@ -12,6 +12,10 @@ final class FlushJob: @unchecked Sendable {
   var headBytesDue = 0
   /// The part of `SeriesSite.droppedHeadBytes` that the image frees.
   var droppedHeadBytes = 0
+  /// Whether it may use the reserve of a full disk, because it compacts or removes segments.
+  var freesSpace: Bool = false
+  /// The expired segments that no replay needs. On a full disk, they go without a new image.
+  var expiredSegments: [Int] = []
 
   init(_ stores: [StoreFlush], _ directory: SegmentDirectory) {
     self.stores = stores

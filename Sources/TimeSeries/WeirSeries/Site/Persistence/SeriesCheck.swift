@@ -103,11 +103,16 @@ package final class SeriesCheck {
   /// - Returns: whether all are intact.
   private func verifySegments() throws -> Bool {
     let directory = SegmentDirectory((folder, check.disk), SerialThreads())
+    // A full disk may have kept expired segments in the journal.
+    try directory.findRemoved()
     var failures: [(table: SeriesPath, segment: Segment.Summary, reason: String)] = []
     for database in segments.keys.sorted() {
       let tables = segments[database] ?? [:]
       for table in tables.keys.sorted() {
-        for summary in tables[table] ?? [] where !check.checkedFiles.contains(directory.path(summary.number)) {
+        for summary in tables[table] ?? []
+        where !check.checkedFiles.contains(directory.path(summary.number))
+          && !directory.removed.contains(summary.number)
+        {
           let reason = try check.failure { try directory.segment(summary, columnCount: 0).index().file.verify() }
           if let reason { failures.append((SeriesPath(database, table), summary, reason)) }
         }

@@ -47,15 +47,22 @@ extension SeriesSite {
         // The merges may be the reason why the last flush has failed.
         if case .routine = kind, hasReportedFlushFailure { mergedBytesLeft = 0 }
         var plans: [StorePlan] = []
+        var expired: [Int] = []
         for name in listedDatabases.map({ $0.name }) {
           guard let database = database(name) else { continue }
           try claiming(database) {
             try settleStreams()
-            plans += try prepare(database, kind, sealedBytesMin: sealedBytesMin, &mergedBytesLeft)
+            plans += try prepare(database, kind, sealedBytesMin: sealedBytesMin, &mergedBytesLeft, &expired)
           }
         }
         let job = try freeze(plans, budget: budget)
         if case .merging = kind { job.skipsDamaged = false }
+        job.expiredSegments = expired
+        if case .routine = kind {
+          job.freesSpace = !segments.inImage.isSubset(of: segmentNumbers)
+        } else {
+          job.freesSpace = true
+        }
         return job
       }
     } catch {
@@ -93,8 +100,10 @@ extension SeriesSite {
   }
 
   /// - Parameter mergedBytesLeft: bounds the merges of one flush, so that the next one is not held up for long.
+  /// - Parameter expired: gets numbers for `FlushJob.expiredSegments`.
   private func prepare(
-    _ database: SeriesDatabase, _ kind: FlushKind, sealedBytesMin: Int, _ mergedBytesLeft: inout Int
+    _ database: SeriesDatabase, _ kind: FlushKind, sealedBytesMin: Int, _ mergedBytesLeft: inout Int,
+    _ expired: inout [Int]
   ) throws -> [StorePlan] {
     var (sealedBytesMin, compactsBelow, isWhole): (Int, Int?, Bool) = (sealedBytesMin, nil, false)
     switch kind {
@@ -112,6 +121,7 @@ extension SeriesSite {
     let loading = Set(network.loads.map { ObjectIdentifier($0.source.store) })
     var plans: [StorePlan] = []
     var ofVirtualTables = prepareVirtualReaders(of: database, before: firstTick, sealedBytesMin: sealedBytesMin)
+    let hasVirtualReaders: Bool = !network.virtualReaders.isEmpty
     try lock.released {
       let stores = database.stores
       for store in stores {
@@ -122,6 +132,13 @@ extension SeriesSite {
         for stream in readers[ObjectIdentifier(store)] ?? [] {
           if seals { stream.evictClosedWindows() }
           if expires { stream.expireRows(before: firstTick, retaining: &retained, now: now) }
+        }
+        if expires, readers[ObjectIdentifier(store)] == nil, !hasVirtualReaders,
+          !loading.contains(ObjectIdentifier(store))
+        {
+          for view in store.segments where view.times.upperBound < firstTime && view.segment.summary.share == nil {
+            expired.append(view.segment.summary.number)
+          }
         }
         if expires { try store.removeExpiredSegments(before: firstTime, keeping: retained) }
         if expires, seals { store.removeExpiredRows(before: firstTime, keeping: retained) }

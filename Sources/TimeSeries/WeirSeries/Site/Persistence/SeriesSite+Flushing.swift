@@ -80,7 +80,13 @@ extension SeriesSite {
   /// `flush database`, `trim database` and `compact database`. It returns when the result is on the disk.
   /// - Throws: `.io`, `.memory`; no row is lost then.
   func flush(_ database: String, compacts: Bool) throws {
-    guard try flush(compacts ? .compacting(database) : .whole(database)), compacts else { return }
+    let kind: FlushKind = compacts ? .compacting(database) : .whole(database)
+    let removedCount: Int = lock.withLock { segments.removed.count }
+    do { guard try flush(kind), compacts else { return } } catch  where ErrorCause.of(error) == .diskFull {
+      // The failed flush may have removed expired segments.
+      guard lock.withLock({ segments.removed.count }) > removedCount else { throw error }
+      guard try flush(kind), compacts else { return }
+    }
     let end = lock.withLock { segments.endNumber }
     while try flush(.merging(database, below: end)) { try Interruption.check() }
   }
@@ -118,11 +124,16 @@ extension SeriesSite {
 
   private func run(_ job: FlushJob, isAutomatic: Bool) throws {
     defer { job.renewal = nil }
-    do { try SeriesSite.whole { try write(job) } } catch {
+    let write: () throws -> Void = { try SeriesSite.whole { try self.write(job) } }
+    do { if job.freesSpace { try freeingSpace(leavesHalf: true, write) } else { try write() } } catch {
       betweenStatements {
         job.end()
         job.renewal?.journal.abandonRenewal()
         segments.removeUnused(besides: segmentNumbers)
+        if ErrorCause.of(error) == .diskFull, !job.expiredSegments.isEmpty {
+          segments.noteDropped(job.expiredSegments)
+          removeDroppedSegments()
+        }
         headBytesDue = job.headBytesDue
         if isAutomatic { noteFlushFailure(error) }
       }
@@ -241,9 +252,11 @@ extension SeriesSite {
     guard flushes.heads.bytes <= Self.rewrittenBytesMax else { return startFlush() }
     do {
       do { try rewrite(journal) } catch let error as KernelError where error.cause == .diskFull {
-        _ = segments.releaseReserve()
-        try journal.trim()
-        try rewrite(journal)
+        try freeingSpace(leavesHalf: false) {
+          segments.releaseReserve()
+          try journal.trim()
+          try rewrite(journal)
+        }
       }
     } catch {
       // The drop is in the journal. The remaining files go with the next image.

@@ -11,6 +11,11 @@ extension SeriesSite {
   var hasHome: Bool { site.settings.home != nil }
   var home: DatabaseHome? { site.settings.home == nil ? nil : site.databases.home }
 
+  /// See `DiskReserve.freeingSpace`.
+  func freeingSpace(leavesHalf: Bool, _ body: () throws -> Void) rethrows {
+    if let home { try home.reserve.freeingSpace(leavesHalf: leavesHalf, body) } else { try body() }
+  }
+
   func directory(_ home: DatabaseHome) -> String { Self.directory(in: home.directory) }
   static func directory(in home: String) -> String { FilePath.join(home, "series") }
 

@@ -63,7 +63,7 @@ final class SegmentDirectory {
   // MARK: Reading
 
   /// A segment that the journal names.
-  /// - Returns: nil for a segment that was removed, because a later record drops its table.
+  /// - Returns: nil for a segment that was removed, because it has expired, or a later record drops its table.
   func restore(_ summary: Segment.Summary, columnCount: Int) -> Segment? {
     inImage.insert(summary.number)
     sinceSnapshot.insert(summary.number)
@@ -265,8 +265,8 @@ final class SegmentDirectory {
     }
   }
 
-  /// - Returns: whether there was a reserve.
-  func releaseReserve() -> Bool { (try? home?.disk.remove(path(Self.reserveName))) != nil }
+  /// Does nothing without a reserve.
+  func releaseReserve() { try? home?.disk.remove(path(Self.reserveName)) }
 }
 
 /// The first bytes of a file. `SegmentFile` finds a segment from its end, so this is all that a shared one needs.

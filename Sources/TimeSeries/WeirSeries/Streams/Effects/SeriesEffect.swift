@@ -55,6 +55,14 @@ enum SeriesEffect {
     default: false
     }
   }
+
+  /// Whether it removes rows or an object, now or by retention. It may then use the reserve of a full disk.
+  var isRemoval: Bool {
+    switch self {
+    case .delete, .dropTopic, .stream(_, .drop), .setRetention: true
+    default: isDrop
+    }
+  }
 }
 
 /// A change of one column or tag of a normal table or a super table.
