@@ -81,6 +81,9 @@ package struct SiteServices: ~Copyable, Sendable {
     }
   }
 
+  /// Nil for a service that the site has not needed.
+  package func existing<Service: SiteService>() -> Service? { all.lazy.compactMap { $0 as? Service }.first }
+
   func checkRemoval(of name: String) throws { for service in all { try service.checkRemoval(of: name) } }
   func willReplace(_ name: String) throws { for service in all { try service.willReplace(name) } }
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }

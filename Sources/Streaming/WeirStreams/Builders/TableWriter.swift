@@ -13,7 +13,8 @@ import WeirTables
 ///
 /// The offset of a batch is stored when its rows are durable. Rows that the table refuses for a passing reason wait in
 /// `PipelineOutputs`, and keep their offsets back. They are tried again with further rows, a flush or a checkpoint, and
-/// after a pause. While too many wait for another writer of the table, it takes no more, which holds the sources back.
+/// by the `RetryScheduler`. While too many wait for another writer of the table, it takes no more, which holds the
+/// sources back.
 package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @unchecked Sendable {
   // Unchecked: the hub's monitor guards `crowded`, and only its thread uses the other variables.
   package let name: String
@@ -32,8 +33,8 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
   private let author: Principal
   /// The subscriptions whose offsets wait for rows that are not durable.
   private var paused: [SubscriptionProgress] = []
-  /// The milliseconds until the next attempt; nil while nothing is refused.
-  private var pause: Int?
+  private var isRefused: Bool = false
+  private var part: RetryScheduler.Part { RetryScheduler.Part(.results, name, of: lane) }
   /// Set when rows were dropped that only a restart computes again.
   private var hasOverflowed: Bool = false
   private var lasting: ScriptError?
@@ -41,7 +42,8 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
   private var crowded: [Subscription] = []
 
   private static let queueRowsMax: Int = 1 << 18
-  private static let pauses: ClosedRange<Int> = 20...1000
+  /// While it holds the sources back, it looks at this interval whether the other writer has finished.
+  private static let holdStepMilliseconds: Int = 20
   private static let patienceNanoseconds: Int64 = 3_000_000_000
   /// The longest time for which it holds the sources back. The other writer may be waiting for them.
   private static let holdNanosecondsMax: Int64 = 120_000_000_000
@@ -124,6 +126,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
   /// - Throws: `.interrupted`
   package func drain() throws {
     hub.monitor.withLock { hub.retryWrites() }
+    hub.retries.hurry()
     let deadline: Int64 = hub.now + Self.patienceNanoseconds
     try hub.wait(looksAtClock: true) {
       lane.isIdle && (lane.isClosed || !lane.isBlocked || hub.now >= deadline)
@@ -143,19 +146,18 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
       let obstacle: ScriptError? = PipelineNode.current.withValue(lane.pipelineNode) { author.acting { write(blocks) } }
       end(blocks, obstacle)
     }
+    hub.retries.cancel(part)
   }
 
-  /// Waits for rows, or for the end of a pause.
+  /// Waits for rows, or for the empty block of an attempt.
   /// - Returns: nil when the writer is closed.
   private func nextBlocks() -> [DispatchLane.Block]? {
     hub.monitor.withLock {
-      let deadline: Deadline = pause.map { Deadline(milliseconds: $0) } ?? .never
-      while lane.isIdle, !lane.isClosed, !deadline.isOver { hub.monitor.wait(until: deadline) }
-      if lane.isIdle, lane.isClosed {
+      while lane.isIdle, !lane.isClosed { hub.monitor.wait() }
+      if lane.isIdle {
         hub.lanes.removeAll { $0 === lane }
         return nil
       }
-      if lane.isIdle { lane.addRetry() }
       if isInDatabase { awaitTurn() }
       return lane.takeBlocks(now: hub.now)
     }
@@ -181,7 +183,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
       progress.pause()
       paused.append(progress)
     }
-    if pause != nil { attempt(writeWaitingRows) }
+    if isRefused { attempt(writeWaitingRows) }
     let deadline: Int64 = hub.now + Self.holdNanosecondsMax
     for block in blocks where !block.columns.isEmpty {
       while obstacle?.cause == .writeConflict, awaitsRoom(until: deadline) {
@@ -215,7 +217,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     return hub.monitor.withLock {
       lane.turn = nil
       hub.monitor.wakeAll()
-      let end: Deadline = Deadline(milliseconds: Self.pauses.lowerBound)
+      let end: Deadline = Deadline(milliseconds: Self.holdStepMilliseconds)
       while !lane.isClosed, !end.isOver { hub.monitor.wait(until: end) }
       if isInDatabase { awaitTurn() }
       return !lane.isClosed && hub.now < deadline
@@ -234,16 +236,23 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
   private func end(_ blocks: [DispatchLane.Block], _ obstacle: ScriptError?) {
     let node: PipelineNode = lane.pipelineNode
     let lost: ScriptError? = node.outputs.takeFailure()
-    // Another writer of the partition is no fault.
-    let isNew: Bool =
-      lost != nil && lasting == nil || pause == nil && obstacle.map { $0.cause != .writeConflict } == true
+    if let lost, lasting == nil { hub.notify("weir: rows for \(name) are not written: \(lost.text)") }
     lasting = lost ?? lasting
-    pause = obstacle == nil ? nil : min(pause.map { 2 * $0 } ?? Self.pauses.lowerBound, Self.pauses.upperBound)
     let failure: ScriptError? = (obstacle ?? lasting).map {
       ScriptError($0.kind, "rows for \(name) are not written: \($0.text)", at: .none, cause: $0.cause)
     }
     lastError.withLock { $0 = failure?.text ?? "" }
-    if let failure, isNew { hub.notify("weir: " + failure.text) }
+    if let failure, obstacle != nil {
+      hub.retries.noteFailure(of: part, failure.text, isExpected: failure.cause == .writeConflict) { [hub, lane] in
+        hub.monitor.withLock {
+          if lane.isIdle, !lane.isClosed { lane.addRetry() }
+          hub.monitor.wakeAll()
+        }
+      }
+    } else if isRefused {
+      hub.retries.noteSuccess(of: part)
+    }
+    isRefused = obstacle != nil
     var replays: [JoinReplay] = []
     let checkpoint: CheckpointRun? = hub.monitor.withLock {
       for _ in blocks { lane.endBlock() }

@@ -156,7 +156,10 @@ final class CheckpointRun: @unchecked Sendable {
   /// Releases the pipeline, and counts the outcome.
   func end(_ failure: ScriptError?) {
     let first: PipelineNode = engines[0].pipelineNode
+    let part: RetryScheduler.Part = RetryScheduler.Part(.checkpoint, engines[0].name, of: first)
+    let isRetried: Bool = failure?.cause == .diskFull || failure?.cause == .systemLimit
     var notice: String?
+    var hasRecovered: Bool = false
     let next: [CheckpointRun] = hub.monitor.withLock {
       if pipeline.hold === self { setHold(nil) }
       hub.pipelines.runs.removeAll { $0 === self }
@@ -166,6 +169,7 @@ final class CheckpointRun: @unchecked Sendable {
       for copy in copies where isCopied && !record.members.isEmpty { copy.node.record = record }
       guard let failure else {
         guard isCopied else { return pipeline.nodes.compactMap { hub.beginCheckpoint(of: $0, for: origin) } }
+        hasRecovered = !first.status.error.isEmpty
         for copy in copies { copy.node.status.note(copy) }
         hub.unreadFailures[-first.number] = nil
         return []
@@ -175,7 +179,8 @@ final class CheckpointRun: @unchecked Sendable {
       guard failure.kind != .interrupted else { return [] }
       let text = "the checkpoint of the engine \(engines[0].name) failed: \(failure.text)"
       // A change of the leader is counted, but needs no notice.
-      if first.status.error.isEmpty, lease == nil || failure.kind == .io { notice = "weir: " + text }
+      let isNew: Bool = first.status.error.isEmpty && (lease == nil || failure.kind == .io)
+      if isNew || isRetried { notice = text }
       for engine in engines {
         engine.pipelineNode.status.failureCount += 1
         engine.pipelineNode.status.error = failure.text
@@ -185,7 +190,12 @@ final class CheckpointRun: @unchecked Sendable {
       }
       return []
     }
-    if let notice { hub.notify(notice) }
+    if let notice, isRetried {
+      hub.noteRefusedCheckpoint(part, of: first, notice)
+    } else if let notice {
+      hub.notify("weir: " + notice)
+    }
+    if hasRecovered { hub.retries.noteSuccess(of: part) }
     for run in next { hub.performInBackground(run) }
     hub.deliverForCheckpoint()
   }

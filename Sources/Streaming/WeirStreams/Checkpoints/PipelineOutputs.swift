@@ -8,10 +8,10 @@ import WeirTables
 ///
 ///     try PipelineOutputs.write(columns, to: table) { try table.cell.rowTarget?.append(columns) }
 ///
-/// Rows that a table refuses for a passing reason wait here. The error is thrown only when the batch has passed the
-/// whole pipeline, because it would keep the batch from the other branches.
+/// Rows that a table refuses for a passing reason wait here, for the `RetryScheduler`. The error is thrown only when
+/// the batch has passed the whole pipeline, because it would keep the batch from the other branches.
 final class PipelineOutputs: @unchecked Sendable {
-  // Unchecked: `lock` guards `refused` and its count.
+  // Unchecked: `lock` guards `refused`, its count and `waitingHub`.
   private struct Batch {
     let target: EmbeddedValue
     var columns: [Vector]
@@ -34,6 +34,8 @@ final class PipelineOutputs: @unchecked Sendable {
   private let lock = EngineLock()
   private var refused: [Batch] = []
   private var refusedRowCount = 0
+  /// Set while the scheduler of this hub tries the rows again. A `TableWriter` has the attempts made on its own thread.
+  private weak var waitingHub: StreamHub?
   /// Whether rows wait because a table has refused them.
   let isRefused = Atomic<Bool>(false)
   /// Whether rows of the node have failed, and will not be tried again.
@@ -47,10 +49,15 @@ final class PipelineOutputs: @unchecked Sendable {
     PipelineNode.current.value.flatMap { $0.isMember.load(ordering: .relaxed) ? $0 : nil }
   }
 
+  /// The node of the task, if it keeps refused rows: a member, or any part of a stream graph.
+  static var keeper: PipelineNode? {
+    PipelineNode.current.value.flatMap { $0.owner != nil || $0.isMember.load(ordering: .relaxed) ? $0 : nil }
+  }
+
   /// Calls `append`, which appends `columns` to `target`.
   @inline(never)
   static func write(_ columns: [Vector], to target: EmbeddedValue, _ append: () throws -> Void) throws {
-    guard let node = member, target.cell.fedEngine == nil, !(target.cell.rowTarget is any NamedEngine) else {
+    guard let node = keeper, target.cell.fedEngine == nil, !(target.cell.rowTarget is any NamedEngine) else {
       return try append()
     }
     let outputs: PipelineOutputs = node.outputs
@@ -62,12 +69,13 @@ final class PipelineOutputs: @unchecked Sendable {
       } catch  where isPassing(error, of: target) {
         // The pipeline's own group refuses rows while its leader changes, which is no failure.
         let lease: (any GroupLease)? = node.hub.monitor.withLock { node.pipeline?.lease }
-        if target.cell.table.flatMap({ lease?.replicates($0) }) != true {
-          outputs.postpone(ScriptError(error, at: .none))
-        }
+        let isOwn: Bool = target.cell.table.flatMap { lease?.replicates($0) } == true
+        if !isOwn { outputs.postpone(ScriptError(error, at: .none)) }
         outputs.isRefused.store(true, ordering: .relaxed)
         let (batch, reason) = (try copies(of: columns), ScriptError(error, at: .none))
         do { try outputs.keep(batch, for: target, unlessFull: reason) } catch { node.hub.noteLoss(error, at: node) }
+        outputs.waitingHub = node.hub
+        node.hub.noteRefusal(reason, of: node, by: target, isExpected: isOwn || reason.cause == .writeConflict)
       }
     }
   }
@@ -155,7 +163,9 @@ final class PipelineOutputs: @unchecked Sendable {
         let stray: [Int] = try Self.strayRows(of: discarded, in: first.target)
         try reject(stray, of: discarded, first, reason: "the table has no partition for the row")
       }
-      if refused.isEmpty { isRefused.store(false, ordering: .relaxed) }
+      guard refused.isEmpty else { return }
+      isRefused.store(false, ordering: .relaxed)
+      waitingHub.take()?.endRefusal(of: self, isWritten: true)
     }
   }
 
@@ -207,8 +217,12 @@ final class PipelineOutputs: @unchecked Sendable {
       refusedRowCount = 0
       isRefused.store(false, ordering: .relaxed)
     }
+    try endAttempts()
     _ = takeWritten()
   }
+
+  /// Leaves the waiting rows to the next write or checkpoint, if one comes.
+  func endAttempts() throws { try lock.hold { waitingHub.take()?.endRefusal(of: self, isWritten: false) } }
 
   func postpone(_ error: ScriptError) { failure.withLock { $0 = error } }
   func takeFailure() -> ScriptError? { failure.withLock { $0.take() } }

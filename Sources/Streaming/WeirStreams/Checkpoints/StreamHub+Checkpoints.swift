@@ -236,6 +236,7 @@ extension StreamHub {
       let saving: [PipelineNode] = pipelines.nodes
       var released: [AnyObject?] = pipelines.removeAll() + pipelines.undecided.map { $0.progress }
       for replay in exchange(&replays, with: []) { released.append(replay) }
+      for waiting in exchange(&waitingNodes, with: []) { released.append(waiting.node) }
       pipelines.undecided = []
       while saving.contains(where: { $0.isSavingFiles }) { monitor.wait() }
       return released

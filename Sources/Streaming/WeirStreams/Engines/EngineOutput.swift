@@ -173,7 +173,7 @@ final class EngineOutput {
   ) throws {
     guard results.rowCount > 0 else { return }
     if let gate { return try write(try gate.admit(results.columns), through: gate, of: core, on: threads) }
-    if let table, PipelineOutputs.member == nil {
+    if let table, table.sink == nil && PipelineOutputs.member == nil || PipelineOutputs.keeper == nil {
       do { _ = try table.append(results.columns, on: threads) } catch {
         try fill(table, with: results.columns, of: core, after: error)
       }

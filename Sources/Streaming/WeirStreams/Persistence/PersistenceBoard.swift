@@ -13,12 +13,14 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   private let isReadOnly: Bool
   private let offsetFolder: OffsetFolder
   private let notify: @Sendable (String) -> Void
+  private let retries: RetryScheduler
   private let workers: [PersistenceWorker]
   /// Held while a table gets files or loses them.
   private let monitor = Monitor()
   private var tables: [String: Table] = [:]
 
-  private init(_ session: SessionContext) throws {
+  private init(_ session: SessionContext, _ retries: RetryScheduler) throws {
+    self.retries = retries
     let site = session.site
     let settings = try PersistenceSettings(site.settings)
     let (host, notify) = (site.host, site.settings.notify)
@@ -26,14 +28,16 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     inventory = Inventory(of: site.settings.directory, on: host.disk)
     offsetFolder = OffsetFolder(of: site)
     workers = (0..<settings.workerCount).map {
-      PersistenceWorker(number: $0, on: host, queueRowsMax: settings.queueRowsMax, notify: notify)
+      PersistenceWorker(number: $0, on: host, queueRowsMax: settings.queueRowsMax, retries: retries)
     }
   }
 
   /// The board of the session's site, made when it is first asked for.
   /// - Throws: `.value` for a limit in the configuration that is none.
   static func of(_ session: SessionContext) throws -> PersistenceBoard {
-    try session.site.services.service { try PersistenceBoard(session) }
+    if let board: PersistenceBoard = session.site.services.existing() { return board }
+    let retries: RetryScheduler = RetryScheduler.of(session.site)
+    return try session.site.services.service { try PersistenceBoard(session, retries) }
   }
 
   // MARK: Tables
@@ -213,7 +217,11 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   func finish(isWanted: Bool) -> [ScriptError] { [] }
 
   /// Others have added their last rows.
-  func close() -> [ScriptError] { end(monitor.withLock { tables.keys.sorted() }) }
+  func close() -> [ScriptError] {
+    let losses: [ScriptError] = end(monitor.withLock { tables.keys.sorted() })
+    if !losses.isEmpty { retries.hasLostRows.store(true, ordering: .relaxed) }
+    return losses
+  }
 
   /// Writes what waits, and lets go of the tables.
   private func end(_ names: [String]) -> [ScriptError] {

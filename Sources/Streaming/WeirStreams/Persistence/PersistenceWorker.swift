@@ -12,6 +12,8 @@ final class WriteQueue: Sendable {
     (self.worker, self.files, self.name) = (worker, files, name)
   }
 
+  fileprivate var part: RetryScheduler.Part { RetryScheduler.Part(.table, name, of: self) }
+
   /// The worker's number.
   var workerNumber: Int { worker.number }
 
@@ -42,8 +44,12 @@ final class PersistenceWorker: @unchecked Sendable {
     var blocks = BlockQueue<MessageBlock>()
     /// By the first offsets of the blocks.
     var origins = PendingOrigins()
-    /// Why the first blocks could not be written. Nothing is tried again before somebody asks for it.
+    /// Why the first blocks could not be written. They are tried again for the scheduler, and for a task that waits.
     var failure: KernelError?
+    /// Whether the scheduler has asked for an attempt.
+    var isDue = false
+    /// Whether the last write has failed.
+    var isRefused = false
   }
 
   struct Status {
@@ -55,7 +61,7 @@ final class PersistenceWorker: @unchecked Sendable {
   let number: Int
   private let host: Host
   private let queueRowsMax: Int
-  private let notify: @Sendable (String) -> Void
+  private let retries: RetryScheduler
   private let monitor = Monitor()
   /// The one whose last turn is the longest ago comes first.
   private var entries: [Entry] = []
@@ -65,8 +71,8 @@ final class PersistenceWorker: @unchecked Sendable {
   /// Whether a task has waited since the thread took its last rows.
   private var isAwaited = false
 
-  init(number: Int, on host: Host, queueRowsMax: Int, notify: @escaping @Sendable (String) -> Void) {
-    (self.number, self.host, self.queueRowsMax, self.notify) = (number, host, queueRowsMax, notify)
+  init(number: Int, on host: Host, queueRowsMax: Int, retries: RetryScheduler) {
+    (self.number, self.host, self.queueRowsMax, self.retries) = (number, host, queueRowsMax, retries)
   }
 
   var status: Status {
@@ -169,12 +175,15 @@ final class PersistenceWorker: @unchecked Sendable {
   private func place(of queue: WriteQueue) -> Int? { entries.firstIndex { $0.queue === queue } }
 
   fileprivate func close(_ queue: WriteQueue) -> KernelError? {
-    monitor.withLock {
+    defer { retries.cancel(queue.part) }
+    return monitor.withLock {
       // What was refused before gets one more chance.
       if let place = place(of: queue) { entries[place].failure = nil }
       isAwaited = true
       monitor.wakeAll()
-      while let place = place(of: queue), !entries[place].blocks.isEmpty, entries[place].failure == nil {
+      while let place = place(of: queue), !entries[place].blocks.isEmpty,
+        entries[place].failure == nil || retries.outlastsOutages.load(ordering: .relaxed)
+      {
         monitor.wait()
       }
       defer { monitor.wakeAll() }
@@ -209,8 +218,9 @@ final class PersistenceWorker: @unchecked Sendable {
         isLingering = false
       }
       while !entries.isEmpty {
-        if let place = entries.firstIndex(where: { !$0.blocks.isEmpty && $0.failure == nil }) {
-          let entry = entries.remove(at: place)
+        if let place = entries.firstIndex(where: { !$0.blocks.isEmpty && ($0.failure == nil || $0.isDue) }) {
+          var entry = entries.remove(at: place)
+          entry.isDue = false
           entries.append(entry)
           isAwaited = false
           return (entry.queue, PersistenceWorker.together(entry.blocks.waiting))
@@ -236,15 +246,28 @@ final class PersistenceWorker: @unchecked Sendable {
   private static let rowsTogether = 1 << 16
 
   private func end(_ queue: WriteQueue, _ blocks: [MessageBlock], _ failure: KernelError?) {
-    monitor.withLock {
-      guard let place = place(of: queue) else { return }
+    if let failure {
+      let report = "the rows of \(queue.name) from \(blocks[0].offsets.lowerBound) on are not written: \(failure.text)"
+      retries.noteFailure(of: queue.part, report) { [self] in retry(queue) }
+    }
+    let wasRefused: Bool = monitor.withLock {
+      guard let place = place(of: queue) else { return false }
       if failure == nil { _ = entries[place].blocks.take(blocks.count) }
       entries[place].origins.remove(before: entries[place].blocks.waiting.first?.offsets.lowerBound ?? .max)
       entries[place].failure = failure
       monitor.wakeAll()
+      return exchange(&entries[place].isRefused, with: failure != nil)
     }
-    if let failure {
-      notify("weir: the rows of \(queue.name) from \(blocks[0].offsets.lowerBound) on are not written: \(failure.text)")
+    if wasRefused, failure == nil { retries.noteSuccess(of: queue.part) }
+  }
+
+  private func retry(_ queue: WriteQueue) {
+    let isOpen: Bool = monitor.withLock {
+      guard let place = place(of: queue) else { return false }
+      entries[place].isDue = true
+      monitor.wakeAll()
+      return true
     }
+    if !isOpen { retries.cancel(queue.part) }
   }
 }

@@ -55,6 +55,7 @@ extension StreamHub {
       throw KernelError.value("a handler cannot wait for the rows of subscriptions")
     }
     if topic == nil { advanceReplays(isFlushing: true) }
+    retryWaitingRows()
     if isSynchronous { deliverHere(isFlushing: true, givesUp: givesUp) }
     monitor.withLock {
       schedule.flusherCount += 1

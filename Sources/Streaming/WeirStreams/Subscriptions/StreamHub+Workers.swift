@@ -273,7 +273,8 @@ extension StreamHub {
       guard node.isMember.load(ordering: .relaxed), let refusal = node.outputs.takeFailure() else {
         return .handled(rows)
       }
-      report(refusal, of: subscription)
+      // The scheduler of retries reports rows that wait.
+      if monitor.withLock({ waitingNodes.isEmpty }) || refusal.kind != .io { report(refusal, of: subscription) }
       return .failed(rows, refusal, at: host.clock.localNanoseconds())
     } catch {
       let error = ScriptError(error, at: .none)

@@ -36,7 +36,10 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// Whether threads that append rows call the handlers themselves.
   var isSynchronous: Bool { schedule.isSynchronous }
   let offsetFolder: OffsetFolder
-  private weak var site: Site?
+  private(set) weak var site: Site?
+  package let retries: RetryScheduler
+  /// The nodes whose outputs have refused rows, apart from those of writers.
+  var waitingNodes: [(node: PipelineNode, part: RetryScheduler.Part)] = []
   /// The failures of handlers that no script has read, by the number of the subscription, which may have ended.
   /// Lanes and checkpoints have the negated number of their `PipelineNode`.
   var unreadFailures: [Int: ScriptError] = [:]
@@ -54,7 +57,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     let name: String
   }
 
-  private init(_ session: SessionContext) throws {
+  private init(_ session: SessionContext, _ retries: RetryScheduler) throws {
+    self.retries = retries
     host = session.site.host
     isSimulated = host.isSimulated
     probes = session.probes
@@ -69,14 +73,13 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// The hub of the session's site, made when it is first asked for.
   /// - Throws: `.value` for a limit in the configuration that is none.
   package static func of(_ session: SessionContext) throws -> StreamHub {
-    try session.site.services.service { try StreamHub(session) }
+    if let hub = existing(at: session.site) { return hub }
+    let retries: RetryScheduler = RetryScheduler.of(session.site)
+    return try session.site.services.service { try StreamHub(session, retries) }
   }
 
   /// Nil for a site that has not needed a hub.
-  package static func existing(at site: Site) -> StreamHub? {
-    struct Missing: Error {}
-    return try? site.services.service { () throws -> StreamHub in throw Missing() }
-  }
+  package static func existing(at site: Site) -> StreamHub? { site.services.existing() }
 
   /// - Precondition: called under the monitor.
   func nextArrival() -> Int {
