@@ -218,7 +218,7 @@ extension Call {
 extension GraphEntry {
   var status: String {
     guard let run else { return isDestroyed ? "destroyed" : failure == nil ? "stopped" : "failed" }
-    let failureCount: Int = run.checkpoints.reversed().prefix { $0.generation == nil }.count
+    let failureCount: Int = run.failedCheckpoints.count
     guard !isDestroyed else { return "destroying" }
     return defect != nil || failureCount > record.settings["consecutiveFailures"] ? "error" : "running"
   }
@@ -227,7 +227,7 @@ extension GraphEntry {
   private var defect: String? { record.wish == .running ? run?.defect : nil }
 
   fileprivate var reason: String {
-    let checkpoint: String? = run?.checkpoints.last.flatMap { $0.generation == nil ? $0.error : nil }
+    let checkpoint: String? = run?.failedCheckpoints.last?.error
     if let text = failure ?? defect { return text }
     if let awaitedTable, run == nil, record.wish == .running {
       return "it starts when the raft group of \(awaitedTable) has a leader, and this node has caught up"

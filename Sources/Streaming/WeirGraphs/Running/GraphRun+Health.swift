@@ -30,12 +30,16 @@ extension GraphRun {
       findings.append("lost rows: \(filter.droppedRowCount) without a key in \(filter.name)")
     }
     for part in parts where part.health.isBlocked { findings.append("blocked writes: rows wait in \(part.name)") }
+    for part in hub?.retries.waitingParts ?? [] where part.kind == .table && tables.contains(part.name) {
+      let finding: String = "blocked writes: rows wait in \(part.name)"
+      if !findings.contains(finding) { findings.append(finding) }
+    }
     if let owner, owner.waitingWriteCount.load(ordering: .relaxed) > 0 {
       findings.append("blocked writes: rows wait for the leader of a raft group")
     }
     if parts.contains(where: \.health.needsRestart) {
       findings.append("blocked writes: results are missing until the graph starts again")
-    } else if let last = checkpoints.last, last.generation == nil {
+    } else if !failedCheckpoints.isEmpty {
       findings.append("blocked writes: the last checkpoint has failed")
     }
     return findings.isEmpty ? "ok" : findings.joined(separator: "; ")

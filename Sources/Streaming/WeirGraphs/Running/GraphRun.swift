@@ -37,6 +37,8 @@ final class GraphRun: @unchecked Sendable {
   var engines: [Engine] = []
   var subscriptions: [GraphSubscription] = []
   var writers: [TableWriter] = []
+  /// The full names of the stream tables that it reads or writes.
+  var tables: Set<String> = []
   /// Those of later steps come first.
   var mergers: [CopyMerger] = []
   var keyFilters: [NullKeyFilter] = []
@@ -53,6 +55,8 @@ final class GraphRun: @unchecked Sendable {
   /// The hub of its subscriptions; nil before they exist.
   var hub: StreamHub?
   var owner: PipelineOwner?
+  /// The number of written checkpoints when the last one of `checkpoints` ended.
+  private let countAtLastCheckpoint: Atomic<Int> = Atomic(0)
   private let isOwnerDeleted: Atomic<Bool> = Atomic(false)
 
   private static let checkpointsMax: Int = 1000
@@ -61,6 +65,14 @@ final class GraphRun: @unchecked Sendable {
 
   /// The latest checkpoints of the timer and of `takeOrcaCheckpoint`, oldest first.
   var checkpoints: [Checkpoint] { history.withLock { $0 } }
+
+  /// The failed ones at the end of `checkpoints`; none if a retry, or any other checkpoint, has succeeded since.
+  var failedCheckpoints: [Checkpoint] {
+    guard let anchor, hub?.checkpointCount(of: anchor.value) == countAtLastCheckpoint.load(ordering: .relaxed) else {
+      return []
+    }
+    return checkpoints.reversed().prefix { $0.generation == nil }.reversed()
+  }
 
   /// Notes that the account of its owner is gone.
   func disown() { isOwnerDeleted.store(true, ordering: .relaxed) }
@@ -115,6 +127,7 @@ final class GraphRun: @unchecked Sendable {
     guard let anchor else { return nil }
     let started: Int = Int(clock.localNanoseconds() / 1_000_000)
     func note(_ generation: Int?, _ error: String) {
+      countAtLastCheckpoint.store(hub.checkpointCount(of: anchor.value), ordering: .relaxed)
       let ended: Int = Int(clock.localNanoseconds() / 1_000_000)
       history.withLock { history in
         history.append(Checkpoint(generation: generation, started: started, ended: ended, error: error))
@@ -167,6 +180,7 @@ final class GraphRun: @unchecked Sendable {
     }
     for merger in mergers.reversed() { try merger.drain() }
     try hub.drop(engines.map(\.value), from: EngineBoard.of(session))
+    if let owner { try hub.endWaitingRows(of: owner) }
     for merger in mergers { merger.close() }
     for writer in writers { try writer.close() }
   }

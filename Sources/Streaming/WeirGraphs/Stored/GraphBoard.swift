@@ -18,6 +18,8 @@ struct GraphEntry: @unchecked Sendable {
   var awaitedTable: String?
   /// Whether it has no `UnrepeatableStep`; nil until a start has looked.
   var isRepeatable: Bool?
+  /// Whether the start of the server has met a full disk, so that the graph starts when space returns.
+  var awaitsSpace: Bool = false
 
   var name: String { record.name }
   var isDestroyed: Bool { record.wish == .destroyed }
@@ -33,6 +35,8 @@ final class GraphBoard: SiteService, Sendable {
   private let isInCluster: Bool
   private let replicaWriters: ReplicaWriters?
   private let alias: String
+  /// Stops the starts that the scheduler of retries has begun.
+  private let ending: Cancellation = Cancellation()
 
   private init(_ site: Site) {
     isInCluster = site.network != nil
@@ -152,6 +156,7 @@ final class GraphBoard: SiteService, Sendable {
     } catch {
       var failed: GraphEntry = known
       failed.failure = ScriptError(error, at: .none).text
+      failed.awaitsSpace = ErrorCause.of(error) == .diskFull && (occasion == .serverStart || known.awaitsSpace)
       if !known.isDestroyed { put(failed) }
       throw error
     }
@@ -212,11 +217,45 @@ final class GraphBoard: SiteService, Sendable {
           else { return }
           entry.awaitedTable = entry.record.definition.tables.first(where: isPostponed)
           guard entry.awaitedTable == nil else { return put(entry) }
-          try start(entry, by: .serverStart, for: session, WarningOrigin(session, at: .none))
+          try startWithServer(entry, for: session)
         }
       }
     }
     return ready == nil
+  }
+
+  /// Starts a graph of an earlier process. On a full disk, the scheduler of retries does that later.
+  private func startWithServer(_ entry: GraphEntry, for session: SessionContext) throws {
+    do { try start(entry, by: .serverStart, for: session, WarningOrigin(session, at: .none)) } catch
+      where ErrorCause.of(error) == .diskFull
+    {
+      let (name, site, sessions) = (entry.name, session.site, SessionFactory(inheriting: session))
+      let report: String = "the stream graph \(name) cannot start: \(ScriptError(error, at: .none).text)"
+      RetryScheduler.of(site).noteFailure(of: RetryScheduler.Part(.graph, name), report) { [self] in
+        retryStart(of: name, in: sessions.makeSession(at: site, cancellation: ending))
+      }
+    }
+  }
+
+  private func retryStart(of name: String, in session: SessionContext) {
+    guard !ending.isRequested else { return }
+    let retries: RetryScheduler = RetryScheduler.of(session.site)
+    let part: RetryScheduler.Part = RetryScheduler.Part(.graph, name)
+    do {
+      try session.enterFromOutside {
+        try lock.withLock {
+          // A client may have started, stopped or dropped the graph meanwhile.
+          if let entry = entries.withLock({ $0[name] }), entry.awaitsSpace { try startWithServer(entry, for: session) }
+          let entry: GraphEntry? = entries.withLock { $0[name] }
+          if entry?.run != nil { retries.noteSuccess(of: part) }
+          if entry?.awaitsSpace != true { retries.cancel(part) }
+        }
+      }
+    } catch {
+      retries.cancel(part)
+      guard !ending.isRequested else { return }
+      session.notify("weir: the stream graph \(name) cannot start, and is kept: \(ScriptError(error, at: .none).text)")
+    }
   }
 
   // MARK: Stopping
@@ -227,7 +266,9 @@ final class GraphBoard: SiteService, Sendable {
     var entry: GraphEntry = known
     entry.record.wish = wish
     entry.failure = nil
-    try save(entry, at: session.site)
+    entry.awaitsSpace = false
+    let site: Site = session.site
+    try (site.settings.commonDatabases ?? site.databases).home.reserve.freeingSpace { try save(entry, at: site) }
     try entry.run?.end(in: session)
     entry.run = nil
     put(entry)
@@ -306,6 +347,7 @@ final class GraphBoard: SiteService, Sendable {
   func settle() {}
 
   func stopSources(isWanted: Bool) {
+    ending.request()
     for run in all.compactMap(\.run) {
       if !isWanted { run.cancellation.request() }
       // A node may crash within an event of its cluster, for which a timer that writes is waiting.

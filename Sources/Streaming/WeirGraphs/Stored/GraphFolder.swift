@@ -63,12 +63,15 @@ package struct GraphFolder: Sendable {
   /// Replaces a file atomically. Only its owner can read it, because the arguments of a step may be passwords.
   func write(_ bytes: [UInt8], _ name: String, _ kind: Kind) throws {
     let path: String = path(name, kind)
-    try onDisk {
-      try disk.makeDurableDirectories(directory)
-      _ = try disk.open(path + ".tmp", .ownerOnly)
+    try onDisk { try disk.makeDurableDirectories(directory) }
+    let contents: [UInt8] = ManifestFile.framed(bytes, kind: kind == .graph ? GraphRecord.mark : GraphTableRecord.mark)
+    // An unchanged graph starts on a full disk too. A file that cannot be read is replaced.
+    if (try? disk.copiedContents(of: path)) == contents {
+      try disk.syncCommit(in: directory)
+    } else {
+      try onDisk { _ = try disk.open(path + ".tmp", .ownerOnly) }
+      try disk.commit(contents, to: path)
     }
-    let mark: FormatMark = kind == .graph ? GraphRecord.mark : GraphTableRecord.mark
-    try disk.commit(ManifestFile.framed(bytes, kind: mark), to: path)
     inventory.add(path, of: Self.owner(name, kind), as: .presence)
   }
 

@@ -80,6 +80,7 @@ final class GraphStart {
     }
     entry.run = run
     entry.failure = nil
+    entry.awaitsSpace = false
     return entry
   }
 
@@ -288,6 +289,7 @@ final class GraphStart {
       resumes: resumes, rereads: !resumes && !replayed.isEmpty, firstHeld: entry.record.firstHeldEntry)
     try wiring.subscribe()
     try run.startTimers(of: entry.name, entry.record.settings, in: session)
+    run.tables = Set(entry.record.definition.tables)
     run.hub = try StreamHub.of(session)
     if !isSaved { try folder.remove(entry.name, .checkpoint) }
     guard isSaved, hasCommittedChange else { return }
