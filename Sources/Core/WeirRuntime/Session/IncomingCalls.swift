@@ -7,6 +7,7 @@ package final class IncomingCalls: Sendable {
   private struct State {
     var running: [Cancellation] = []
     var isOver = false
+    var reason: String?
   }
 
   private let state = Mutex(State())
@@ -16,13 +17,17 @@ package final class IncomingCalls: Sendable {
   package var isOver: Bool { state.withLock { $0.isOver } }
 
   /// Stops all calls, and takes no more.
-  package func end() {
+  /// - Parameter reason: for the error of the calls.
+  package func end(because reason: String? = nil) {
     let running = state.withLock { state in
+      state.reason = state.reason ?? reason
       state.isOver = true
       return state.running
     }
     for cancellation in running { cancellation.request() }
   }
+
+  fileprivate var reason: String? { state.withLock { $0.reason } }
 
   fileprivate func begin(_ call: Cancellation) -> Bool {
     state.withLock { state in
@@ -49,7 +54,9 @@ extension Site {
   package func serve<Value: ~Copyable>(
     _ session: SessionContext, for caller: Cancellation, _ body: () throws -> Value
   ) throws -> Value {
-    let hasStopped = KernelError(.io, "The node \(alias) has stopped.")
+    var hasStopped: KernelError {
+      KernelError(.io, "The node \(alias) has stopped" + (incomingCalls.reason.map { ": " + $0 } ?? "."))
+    }
     guard incomingCalls.begin(session.cancellation) else { throw hasStopped }
     let outcome = Result { () throws -> Value in
       try incomingCalls.processes.run { try caller.whileFollowed(by: session.cancellation, body) }

@@ -18,14 +18,17 @@ final class ClusterNode: @unchecked Sendable {
     fileprivate let consoles = Consoles()
 
     /// Ends all that runs at the site.
-    /// - Parameter isWanted: whether subscriptions get the rows first that wait for them.
+    /// - Parameters:
+    ///   - isWanted: whether subscriptions get the rows first that wait for them.
+    ///   - didLoseRows: called if acknowledged rows of the node's own tables could not be written.
     /// - Returns: the failures of handlers that no script has read.
     @discardableResult
-    func end(isWanted: Bool) -> [ScriptError] {
+    func end(isWanted: Bool, didLoseRows: () -> Void = {}) -> [ScriptError] {
       site.incomingCalls.end()
       site.jobs.cancelAll()
       // The other errors are those of files, which a crash or an injected fault is meant to cause.
       _ = site.services.finish(isWanted: isWanted)
+      if StreamHub.hasUnwrittenRows(at: site) { didLoseRows() }
       let failures = StreamHub.existing(at: site)?.failuresAtFinish ?? []
       site.network = nil
       site.close()
@@ -79,6 +82,10 @@ final class ClusterNode: @unchecked Sendable {
   var isEnding = false
   /// Whether it is ending after an orderly stop, so that its subscriptions get their last rows.
   var isDraining: Bool = false
+  /// The error by which a real disk has stopped the node; nil unless it waits to start again, or to catch up.
+  var diskError: KernelError?
+  /// The scheduler of the site that this error has ended. That site closes when its queued rows are written.
+  var endingRetries: RetryScheduler?
   /// Gets what scripts print here.
   private let print: (String) -> Void
   /// Whether the node answers nobody for a while, and its scripts stand still.

@@ -14,10 +14,15 @@ extension SimulatedCluster {
     case power
   }
 
-  /// Called by scripts for an orderly end, else also by events.
+  /// Stops a node until something starts it. Called by scripts for an orderly end, else also by events.
   func end(_ node: ClusterNode, _ ending: Ending) {
     if ending == .stop { node.life?.gate?.drain() }
+    halt(node, ending, staysDown: true)
+  }
+
+  func halt(_ node: ClusterNode, _ ending: Ending, staysDown: Bool) {
     loop.perform {
+      if staysDown { cancelRestart(of: node) }
       if let service { endLife(of: node, isWanted: ending == .stop, service) }
       loop.note("\(node.alias) \(ending == .stop ? "stops" : "crashes")")
       for group in groups { group.stopServer(node.id, losesPower: ending == .power) }

@@ -30,6 +30,8 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   var feeds: [FeedReference] = []
   /// Random faults; nil while there are none.
   var nemesis: Nemesis?
+  /// The scheduler of the site that has made the cluster.
+  let retries: RetryScheduler
 
   /// Starts the nodes.
   /// - Parameters:
@@ -42,6 +44,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   ) throws {
     (self.configuration, self.seed) = (configuration, seed)
     self.service = service
+    retries = RetryScheduler.of(session.site)
     let print: (String) -> Void = { [weak session] text in
       // The output of a server's session belongs to its start script.
       if service != nil { return session?.site.settings.notify(text) ?? () }
@@ -72,10 +75,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
     }
     if !isSimulated, !host.isSimulated { try openLogs() }
     for group in groups {
-      group.stopNode = { [unowned self] id in
-        end(nodes[id], .power)
-        announceDamage(of: nodes[id])
-      }
+      group.stopNode = { [unowned self] id, error in stop(nodes[id], afterDiskError: error) }
     }
     for group in groups where group.content == .versionedTables {
       group.writeSnapshots(each: configuration.checkpointInterval)
@@ -128,6 +128,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
       node.start(in: ClusterLink(self))
       for group in groups { group.startServer(node.id) }
       if let service { admitClients(to: node, service) }
+      watchRecovery(of: node, since: loop.time)
       return true
     }
   }
@@ -153,6 +154,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
     isClosed = true
     host.threads.asTask {
       if service != nil { endServedNodes() }
+      loop.perform { for node in nodes { cancelRestart(of: node) } }
       for node in nodes { node.stop() }
       loop.close()
       for group in groups { group.close() }

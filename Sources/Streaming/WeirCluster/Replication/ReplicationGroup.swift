@@ -68,6 +68,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   var forwardedWrites: [Int: ForwardedWrite] = [:]
   /// The nodes whose subscriptions run because they lead.
   private(set) var leading: NodeSet = []
+  /// The nodes that stop after the current event. Their files must not change any more.
+  private(set) var failing: NodeSet = []
   private var lastTicket = 0
   /// Of tickets for which a script waits; nil before there is one.
   private var answers: [Int: Answer?] = [:]
@@ -164,11 +166,14 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     } catch { damage[id] = KernelError(converting: error) }
   }
 
-  /// Stops a node that cannot open its files, and keeps it down.
+  /// Stops a node that cannot open its files, and keeps it down, unless only space or a resource is lacking.
   func reportDamage(_ error: any Error, on id: NodeID) {
+    let cause: ErrorCause? = .of(error)
+    let isPassing: Bool = cause == .diskFull || cause == .systemLimit && nodes[id].diskError != nil
+    guard !isPassing else { return reportDiskError(error, on: id) }
     damage[id] = KernelError(converting: error)
     loop.note("group \(self.id): \(nodes[id].alias) cannot read its files: \(error)")
-    reportDiskError(on: id)
+    reportDiskError(nil, on: id)
   }
 
   /// - Throws: `.io` when damage leaves the group without a majority.
@@ -211,6 +216,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   var replicaFolder: String { "raftGroup\(id)" }
 
   func hasRealDisk(_ id: NodeID) -> Bool { logs[id] != nil }
+  func logFolder(of id: NodeID) -> String? { logs[id]?.directory }
 
   func write(_ write: RaftWrite, of id: NodeID, then event: ServerEvent) -> Bool {
     guard let log = logs[id] else { return false }
@@ -221,7 +227,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
         if failure == nil {
           schedule(event, at: time + (servers[id].disk.syncDelay ?? 0))
         } else if nodes[id].life?.site === site {
-          reportDiskError(on: id)
+          reportDiskError(failure, on: id)
         }
       }
     }
@@ -280,6 +286,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     for waiting in servers[id].waiting { answer(waiting.call, .unknown) }
     postponed[id] = []
     leading.remove(id)
+    failing.remove(id)
     withdrawPublications { $0.node == id }
     var group = self
     group.crash(id, losesPower: losesPower)
@@ -342,12 +349,14 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// The trace of a served cluster leaves out the messages, which would cost more than the appends.
   func note(_ text: @autoclosure () -> String) { if !isServed { loop.note("group \(id): \(text())") } }
 
-  /// Stops a node after a failed write.
-  var stopNode: ((NodeID) -> Void)?
+  /// Stops a node after a failed write. It gets the error of a real disk, and nil for an injected fault.
+  var stopNode: ((NodeID, KernelError?) -> Void)?
 
-  func stopAfterDiskError(_ id: NodeID) {
+  func stopAfterDiskError(_ id: NodeID) { stop(id, after: nil) }
+
+  private func stop(_ id: NodeID, after error: KernelError?) {
     loop.note("the disk of \(nodes[id].alias) has refused a write")
-    stopNode?(id)
+    stopNode?(id, error)
   }
 
   // MARK: The replicated state
@@ -393,10 +402,15 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   }
 
   /// Stops a node that cannot write its files, after the current event.
-  func reportDiskError(on id: NodeID) {
-    let life = nodes[id].life?.site
-    loop.add(at: time) { [unowned self] in if nodes[id].life?.site === life { stopAfterDiskError(id) } }
+  /// - Parameter error: that of a real disk, after which the node starts again; nil to keep it down.
+  func reportDiskError(_ error: (any Error)?, on id: NodeID) {
+    let (life, error) = (nodes[id].life?.site, error.map(KernelError.init(converting:)))
+    if life != nil { failing.insert(id) }
+    loop.add(at: time) { [unowned self] in if nodes[id].life?.site === life { stop(id, after: error) } }
   }
+
+  /// The same for the files of tables, which are on a simulated disk unless the cluster has a home.
+  func reportTableError(_ error: any Error, on id: NodeID) { reportDiskError(hasHome ? error : nil, on: id) }
 
   func install(_ snapshot: Snapshot, on id: NodeID) {
     // The snapshot replaces the tables that clients follow.
@@ -459,10 +473,11 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   }
 
   func writeSnapshot(on id: NodeID) {
+    guard !failing.contains(id) else { return }
     var group = self
     bytesSinceSnapshot[id] = 0
     do { group.step(id, .compact(through: appliedIndex(of: id), state: try states[id].encoded())) } catch {
-      if (error as? KernelError)?.kind == .io { return reportDiskError(on: id) }
+      if (error as? KernelError)?.kind == .io { return reportTableError(error, on: id) }
       fail("\(nodes[id].alias) cannot write a snapshot: \(error)")
     }
   }

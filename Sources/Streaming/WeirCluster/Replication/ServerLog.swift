@@ -13,7 +13,7 @@ final class ServerLog: @unchecked Sendable {
     let finish: (KernelError?) -> Void
   }
 
-  private let directory: String
+  let directory: String
   private let membership: RaftMembership
   private let host: Host
   /// Whether the files outlive the cluster.

@@ -152,9 +152,11 @@ struct TableMachine: StateMachine {
   /// Drops rows from memory after writing them to disk.
   private func dropOldRows(of member: Member) throws {
     guard let rowsMax = member.definition.cacheRows, member.table.rowCount > rowsMax else { return }
-    if let files = member.files, files.offsets.upperBound < member.table.endOffset - rowsMax {
+    if let files = member.files, files.offsets.upperBound < member.table.endOffset - rowsMax,
+      !group.failing.contains(node)
+    {
       // All replicas must drop the same rows. A node that cannot write them stops.
-      do { try files.write(member.table.snapshot) } catch { group.reportDiskError(on: node) }
+      do { try files.write(member.table.snapshot) } catch { group.reportTableError(error, on: node) }
     }
     try member.table.dropReplicated(keeping: rowsMax)
   }
@@ -203,7 +205,7 @@ struct TableMachine: StateMachine {
       return files
     } catch {
       // The faults of a simulated disk pass.
-      if group.hasHome { group.reportDamage(error, on: node) } else { group.reportDiskError(on: node) }
+      if group.hasHome { group.reportDamage(error, on: node) } else { group.reportDiskError(nil, on: node) }
       return nil
     }
   }

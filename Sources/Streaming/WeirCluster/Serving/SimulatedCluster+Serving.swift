@@ -98,9 +98,13 @@ extension SimulatedCluster {
     life.site.incomingCalls.end()
     node.isEnding = true
     node.isDraining = isWanted
-    let end: @Sendable () -> Void = { [loop] in
+    let end: @Sendable () -> Void = { [loop, retries] in
       life.gate?.awaitRestoration()
-      life.end(isWanted: isWanted)
+      life.end(isWanted: isWanted) {
+        guard service.home != nil else { return }
+        service.controller?.settings.notify("weir: the last rows of the tables of \(node.alias) are not written")
+        if loop.perform({ service.isEnding }) { retries.hasLostRows.store(true, ordering: .relaxed) }
+      }
       loop.perform {
         node.isEnding = false
         node.isDraining = false
