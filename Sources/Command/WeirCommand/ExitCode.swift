@@ -9,7 +9,7 @@ package struct ExitCode: RawRepresentable, Equatable, Sendable {
   package static let scriptError = ExitCode(rawValue: 1)
   /// The command line was not understood.
   package static let usage = ExitCode(rawValue: 2)
-  /// The script could not be read or the output not be written.
+  /// The script could not be read, or the output or a server's last rows not be written.
   package static let inputOutput = ExitCode(rawValue: 3)
   /// Stopped by Ctrl-C: 128 and the number of the signal, as shells count.
   package static let interrupted = ExitCode(rawValue: 130)

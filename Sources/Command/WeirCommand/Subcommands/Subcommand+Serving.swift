@@ -5,6 +5,7 @@ import WeirHost
 import WeirRuntime
 import WeirSeries
 import WeirServer
+import WeirStreams
 import WeirTables
 
 extension Subcommand {
@@ -132,7 +133,11 @@ extension CommandLineTool {
     // The default home is opened at its first use, so that servers which store nothing can run side by side.
     if request.settings.home ?? HomeDirectory.named != nil {
       _ = try engine.session.site.databases.home.open()
-      if !site.isReadOnly { try StoreChecks.completeInventory(of: engine.session.site.databases.home) }
+      if !site.isReadOnly {
+        try engine.session.site.databases.home.coverManifests()
+        engine.session.site.databases.home.reserve.require()
+        try StoreChecks.completeInventory(of: engine.session.site.databases.home)
+      }
       do { try engine.session.asTask { try SeriesSite.of(engine.session).open() } } catch
         where ErrorCause.of(error) == .corruption
       {
@@ -170,10 +175,13 @@ extension CommandLineTool {
     }
   }
 
-  /// Serves the requests of `weir datax` and `weir backup`. A failure of one kind does not hold up the other.
+  /// Serves the requests of `weir datax` and `weir backup`, and completes the reserve when space returns. A failure of
+  /// one kind does not hold up the others.
   private func takeRequestsInHome(_ server: WorkspaceServer, until isEnding: EndRequest) {
     let jobs = JobService(at: server.site, server.resources)
-    let steps: [() throws -> Void] = [{ try jobs.poll() }, { try server.takeBackupRequest() }]
+    let steps: [() throws -> Void] = [
+      { try jobs.poll() }, { try server.takeBackupRequest() }, { server.site.databases.home.reserve.require() },
+    ]
     var lastFailures = steps.map { _ in "" }
     while !isEnding.isRaised {
       for (index, step) in steps.enumerated() {
@@ -230,16 +238,19 @@ extension CommandLineTool {
         }
       } catch { streams.report("weir: \(error)") }
     }
+    let finalStatus: @Sendable () -> ExitCode = {
+      status == .success && StreamHub.hasUnwrittenRows(at: server.site) ? .inputOutput : status
+    }
     after(Self.endingMilliseconds) { [streams] in
       streams.report("weir: some work did not stop in time")
-      SystemProcess.endAtOnce(status.rawValue)
+      SystemProcess.endAtOnce(finalStatus().rawValue)
     }
     server.stop()
     server.site.jobs.cancelAll()
     after(Self.drainMilliseconds) { engine.interrupt() }
     _ = engine.takeJobFailures()
     for failure in engine.finish(isWanted: status == .success).prefix(20) { streams.report(failure) }
-    return status
+    return finalStatus()
   }
 }
 

@@ -1,5 +1,6 @@
 import Synchronization
 import Weir
+import WeirCluster
 import WeirHost
 import WeirRuntime
 import WeirSeries
@@ -36,6 +37,16 @@ struct MetricsPage {
     }
     addSubscriptions(try StreamHub.of(session).subscriptionLags())
     addCheckpoints(try StreamHub.of(session).checkpointFigures())
+    addOutages(ClusterFigures(at: server.site))
+  }
+
+  private mutating func addOutages(_ figures: ClusterFigures) {
+    let counts: [Sample] = RetryScheduler.Part.Kind.allCases.map { kind in
+      (["kind": kind.rawValue], "\(figures.waitingParts.count { $0.kind == kind })")
+    }
+    add("waiting_parts", type: "gauge", "Parts that wait to try a failed write again.", counts)
+    add(gauge: "stopped_nodes", "Nodes of the cluster that do not run.", figures.stoppedNodeCount)
+    add(gauge: "groups_without_leader", "Raft groups that have no leader.", figures.leaderlessGroupCount)
   }
 
   private mutating func addRequests(_ server: WorkspaceServer) {
