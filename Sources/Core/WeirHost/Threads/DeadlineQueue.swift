@@ -14,7 +14,7 @@ extension Host {
     after nanoseconds: Int64, _ action: @escaping @Sendable () -> Void
   ) throws(HostError) -> PendingTimer {
     // A simulation has its own clock, and an idle task there would delay the report of a deadlock.
-    let queue: TimerQueue = threads is SystemThreads ? .ofProcess : TimerQueue(idleMilliseconds: nil)
+    let queue: DeadlineQueue = threads is SystemThreads ? .ofProcess : DeadlineQueue(idleMilliseconds: nil)
     let timer: PendingTimer = PendingTimer(Deadline(after: nanoseconds), in: queue, action)
     try queue.add(timer, on: threads)
     return timer
@@ -26,12 +26,12 @@ package final class PendingTimer: MinHeapElement, @unchecked Sendable {
   // Unchecked: the lock of the queue guards the variables.
   fileprivate let deadline: Deadline
   fileprivate let action: @Sendable () -> Void
-  private let queue: TimerQueue
+  private let queue: DeadlineQueue
   /// The index in the heap of the queue; nil after the timer has fired or was cancelled.
   fileprivate var index: Int?
   fileprivate var hasFired: Bool = false
 
-  fileprivate init(_ deadline: Deadline, in queue: TimerQueue, _ action: @escaping @Sendable () -> Void) {
+  fileprivate init(_ deadline: Deadline, in queue: DeadlineQueue, _ action: @escaping @Sendable () -> Void) {
     self.deadline = deadline
     self.queue = queue
     self.action = action
@@ -47,7 +47,7 @@ package final class PendingTimer: MinHeapElement, @unchecked Sendable {
 }
 
 /// A heap of timers, and the task that fires them.
-private final class TimerQueue: Sendable {
+private final class DeadlineQueue: Sendable {
   private struct State {
     var timers: MinHeap<PendingTimer> = MinHeap()
     /// Nil while no task runs.
@@ -63,18 +63,20 @@ private final class TimerQueue: Sendable {
 
   init(idleMilliseconds: Int?) { self.idleMilliseconds = idleMilliseconds }
 
-  private static let shared: Atomic<Unmanaged<TimerQueue>?> = Atomic(nil)
+  private static let shared: Atomic<Unmanaged<DeadlineQueue>?> = Atomic(nil)
   /// A forked child has neither the thread of its parent's queue nor a usable lock, so it makes a new queue.
-  private static let forkHandler: Int32 = pthread_atfork(nil, nil) { TimerQueue.shared.store(nil, ordering: .relaxed) }
+  private static let forkHandler: Int32 = pthread_atfork(nil, nil) {
+    DeadlineQueue.shared.store(nil, ordering: .relaxed)
+  }
 
-  static var ofProcess: TimerQueue {
+  static var ofProcess: DeadlineQueue {
     if let known = shared.load(ordering: .acquiring) { return known.takeUnretainedValue() }
     _ = forkHandler
-    let made: Unmanaged<TimerQueue> = .passRetained(TimerQueue(idleMilliseconds: 1000))
+    let made: Unmanaged<DeadlineQueue> = .passRetained(DeadlineQueue(idleMilliseconds: 1000))
     if !shared.compareExchange(expected: nil, desired: made, ordering: .acquiringAndReleasing).exchanged {
       made.release()
     }
-    return TimerQueue.ofProcess
+    return DeadlineQueue.ofProcess
   }
 
   func add(_ timer: PendingTimer, on threads: any Threads) throws(HostError) {
