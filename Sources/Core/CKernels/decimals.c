@@ -143,7 +143,7 @@ bool weir_combine_decimals(
   return combine_rows(operation, scales, left, right, start, end, results, width);
 }
 
-bool weir_compare_decimals(
+void weir_compare_decimals(
     weir_decimals left, weir_decimals right, size_t start, size_t end, const int8_t *answers, int8_t *results) {
   const int128 x_factor = power_of_ten(left.added_digits), y_factor = power_of_ten(right.added_digits);
   for (size_t row = start; row < end; row++) {
@@ -151,11 +151,16 @@ bool weir_compare_decimals(
     const bool has_x = load(left, row, &x), has_y = load(right, row, &y);
     int order = has_x - has_y;
     if (has_x && has_y) {
-      if (left.added_digits > 0 && !multiply(x, x_factor, &x)) return false;
-      if (right.added_digits > 0 && !multiply(y, y_factor, &y)) return false;
-      order = (x > y) - (x < y);
+      // Only one side gets more digits. If they do not fit, it is the one further from zero.
+      const int x_sign = x < 0 ? -1 : 1, y_sign = y < 0 ? -1 : 1;
+      if (left.added_digits > 0 && !multiply(x, x_factor, &x)) {
+        order = x_sign;
+      } else if (right.added_digits > 0 && !multiply(y, y_factor, &y)) {
+        order = -y_sign;
+      } else {
+        order = (x > y) - (x < y);
+      }
     }
     results[row] = answers[order + 1];
   }
-  return true;
 }

@@ -374,5 +374,5 @@ bool weir_combine_decimals(
     size_t width);
 
 /// `answers` has the results for less, equal and greater. Null is less than all numbers.
-bool weir_compare_decimals(
+void weir_compare_decimals(
     weir_decimals left, weir_decimals right, size_t start, size_t end, const int8_t *answers, int8_t *results);

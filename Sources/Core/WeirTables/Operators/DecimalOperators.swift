@@ -79,9 +79,7 @@ enum DecimalOperators {
     let second = weir_decimals(right.vector, isScalar: right.isScalar, addedDigits: scale - right.vector.scale)
     let answers: [Int8] = [operation.holds(-1) ? 1 : 0, operation.holds(0) ? 1 : 0, operation.holds(1) ? 1 : 0]
     try Interruption.inChunks(count) { start, end in
-      guard weir_compare_decimals(first, second, start, end, answers, result.pointer(Int8.self)) else {
-        throw DecimalScale.overflow
-      }
+      weir_compare_decimals(first, second, start, end, answers, result.pointer(Int8.self))
     }
     return withExtendedLifetime((left, right)) { result }
   }
