@@ -160,7 +160,7 @@ extension Lowerer {
     case .createDatabase(let create): unitDatabases.insert(create.name.last.text.lowercased())
     case .use(let use):
       unitUsesDatabase = true
-      if case .moduleOrDatabase(let words) = use.target { usedDatabase = words.first?.text.lowercased() }
+      if case .moduleOrDatabase(let words) = use.target { usedDatabase = words.first?.seriesText }
     case .createTable(let create): unitTables.insert(create.name.last.text.lowercased())
     case .createNamed(let create) where create.kind == "view": unitTables.insert(create.name.last.text.lowercased())
     case .createSubtables(let tables): unitTables.formUnion(tables.map { $0.name.last.text.lowercased() })

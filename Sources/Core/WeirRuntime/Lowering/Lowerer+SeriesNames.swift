@@ -11,9 +11,9 @@ extension Lowerer {
       return InsertStatement.Target(table: table, subtable: target.subtable, columns: target.columns, rows: target.rows)
     }
     guard target.columns.isEmpty, case .call(let table, let arguments) = target.table.kind,
-      let name = timeSeriesTable(table, scope)?.last.text,
-      target.subtable != nil || unitTables.contains(name.lowercased())
-        || session.timeSeries?.hasTable(name, in: session) == true
+      let name = timeSeriesTable(table, scope)?.last,
+      target.subtable != nil || unitTables.contains(name.text.lowercased())
+        || session.timeSeries?.hasTable(name.seriesText, in: session) == true
     else { return target }
     let columns = arguments.compactMap { $0.keyword == nil ? $0.value.flatMap(timeSeriesWord(qualifying:)) : nil }
     guard columns.count == arguments.count else { return target }
@@ -31,7 +31,7 @@ extension Lowerer {
   /// Whether the database in use has a table of this name, or an earlier statement of the unit makes it.
   package func knowsTimeSeriesTable(_ name: String) -> Bool {
     guard usesTimeSeries, let series = session.timeSeries else { return false }
-    return unitTables.contains(name.lowercased()) || series.hasTable(name, in: session)
+    return unitTables.contains(name.lowercased()) || series.hasTable(name.lowercased(), in: session)
   }
 
   package func isTimeSeries(_ statement: Statement, _ scope: Scope) -> Bool {
@@ -46,7 +46,7 @@ extension Lowerer {
     case .createDatabase(let create): return create.partitionedBy.isEmpty && isPlain(create.name)
     case .use(let use):
       guard case .moduleOrDatabase(let words) = use.target, words.count == 1 else { return false }
-      return isDatabase(words[0].text)
+      return isDatabase(words[0].text, isQuoted: words[0].isQuoted)
     case .createTable(let create):
       guard create.kind != .temporary, create.partitionedBy.isEmpty else { return false }
       return create.kind != .table || !create.tags.isEmpty || isTimeSeriesName(create.name, scope)
@@ -71,10 +71,11 @@ extension Lowerer {
   /// One word that is no path.
   private func isPlain(_ name: QualifiedName) -> Bool { name.parts.count == 1 && !name.last.text.contains("/") }
 
-  private func isDatabase(_ name: String) -> Bool {
+  private func isDatabase(_ name: String, isQuoted: Bool) -> Bool {
     if unitDatabases.contains(name.lowercased()) { return true }
-    let exists = foundDatabases[name] ?? (session.timeSeries?.hasDatabase(name) == true)
-    foundDatabases[name] = exists
+    let wanted = isQuoted ? name : name.lowercased()
+    let exists = foundDatabases[wanted] ?? (session.timeSeries?.hasDatabase(wanted) == true)
+    foundDatabases[wanted] = exists
     if exists { return true }
     // For TDengine's clients a name without another meaning is a database, perhaps a missing one.
     return session.prefersTimeSeries && hasNoOtherMeaning(name)
@@ -82,8 +83,8 @@ extension Lowerer {
 
   /// Whether the word before the name of a table means a database. It still does after a drop: another session may be
   /// about to create the database again, and a function keeps the meaning that it was lowered with.
-  package func isQualifier(_ name: String) -> Bool {
-    isDatabase(name) || session.timeSeries?.hadDatabase(name) == true && hasNoOtherMeaning(name)
+  package func isQualifier(_ name: String, isQuoted: Bool = false) -> Bool {
+    isDatabase(name, isQuoted: isQuoted) || session.timeSeries?.hadDatabase(name) == true && hasNoOtherMeaning(name)
   }
 
   private func hasNoOtherMeaning(_ name: String) -> Bool {
@@ -95,7 +96,7 @@ extension Lowerer {
   private func isTimeSeriesName(_ name: QualifiedName, _ scope: Scope) -> Bool {
     switch name.parts.count {
     case 1: usesTimeSeries && !name.last.text.contains("/") && !hidesTable(name.last.text, scope)
-    case 2: !hidesTable(name.parts[0].text, scope) && isQualifier(name.parts[0].text)
+    case 2: !hidesTable(name.parts[0].text, scope) && isQualifier(name.parts[0].text, isQuoted: name.parts[0].isQuoted)
     default: false
     }
   }

@@ -106,7 +106,7 @@ extension SessionContext {
     names.isDatabase = { session.timeSeries?.hasDatabase($0) == true }
     names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
     names.isSchema = { Lowerer(session: session).isSchemaOfTables($0) }
-    names.isTable = { session.timeSeries?.hasTable($0, in: session) == true }
+    names.isTable = { session.timeSeries?.hasTable($0.lowercased(), in: session) == true }
     return names
   }
 

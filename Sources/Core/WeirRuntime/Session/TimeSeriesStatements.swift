@@ -8,13 +8,14 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
   /// them, too.
   var areHeldByThisTask: Bool { get }
 
-  /// Whether there is a time-series database of this name. Case does not count.
+  /// Whether there is a time-series database of this name, as it is or in small letters. A name without backquotes
+  /// has to be passed in small letters.
   func hasDatabase(_ name: String) -> Bool
 
   /// Whether a database of this name was dropped while the process ran. Case does not count.
   func hadDatabase(_ name: String) -> Bool
 
-  /// Whether the database in use has a table of this name.
+  /// Whether the database in use has a table of this name, which is read as by `hasDatabase`.
   func hasTable(_ name: String, in session: SessionContext) -> Bool
 
   /// The names of the databases that have a table or view of this name.

@@ -77,8 +77,8 @@ struct SQLTracker {
       if kind != nil {
         noteWord(token, text(token), after: previous.keyword, isQualifier: nextByte == UInt8(ascii: "."))
       } else if previous.keyword == .update, !token.hasNewlineBefore, token.kind != .doubleQuoted {
-        beginUpdate(of: text(token), isQualifier: nextByte == UInt8(ascii: "."))
-      } else if previous.keyword == .use, !token.hasNewlineBefore, isDatabase(text(token)) {
+        beginUpdate(of: text(token), token, isQualifier: nextByte == UInt8(ascii: "."))
+      } else if previous.keyword == .use, !token.hasNewlineBefore, isDatabase(text(token), token) {
         names.isDatabaseInUse = true
       }
     default: return
@@ -124,8 +124,8 @@ struct SQLTracker {
   }
 
   /// An `update` of any other table keeps the rules of the script language.
-  private mutating func beginUpdate(of name: String, isQualifier: Bool) {
-    guard !isVariable(name), isQualifier ? isDatabase(name) : names.isDatabaseInUse else { return }
+  private mutating func beginUpdate(of name: String, _ token: Token, isQualifier: Bool) {
+    guard !isVariable(name), isQualifier ? isDatabase(name, token) : names.isDatabaseInUse else { return }
     kind = .query
     firstWord = .update
     statementDepth = bracketDepth
@@ -142,7 +142,7 @@ struct SQLTracker {
     if token.kind == .doubleQuoted || isVariable(name) {
       isTimeSeries = false
     } else if isQualifier {
-      isTimeSeries = isDatabase(name)
+      isTimeSeries = isDatabase(name, token)
     } else if kind == .definition, keyword != .table {
       databases.insert(name.lowercased())
     }
@@ -150,7 +150,10 @@ struct SQLTracker {
 
   func isVariable(_ name: String) -> Bool { variables.contains(name) || names.isVariable(name) }
 
-  private func isDatabase(_ name: String) -> Bool { databases.contains(name.lowercased()) || names.isDatabase(name) }
+  private func isDatabase(_ name: String, _ token: Token) -> Bool {
+    let small = name.lowercased()
+    return databases.contains(small) || names.isDatabase(token.kind == .closedWord ? name : small)
+  }
 
   private func ends(at token: Token, after previous: Token, depth: Int, _ text: (Token) -> String) -> Bool {
     guard bracketDepth <= depth else { return false }

@@ -17,7 +17,7 @@ final class SeriesScope {
 
   func isVariable(_ name: String) -> Bool { variables.contains(name) || session.isVariable(name) }
 
-  func isSchema(_ name: String) -> Bool { session.isSchema(name) && !session.isDatabase(name) }
+  func isSchema(_ name: String) -> Bool { session.isSchema(name) && !session.isDatabase(name.lowercased()) }
 
   /// Whether a word is a statement of the shell: the name of a table shows its rows.
   func isShellStatement(_ word: String) -> Bool {

@@ -69,6 +69,32 @@ package struct QualifiedName: Sendable, Hashable {
   package var span: SourceSpan { parts[0].span.through(last.span) }
 }
 
+extension QualifiedName {
+  /// Reads the name of a table that comes as a string, such as ``plant.`Pump1` ``. Nil for a text without a name.
+  package init?(text: String) {
+    var isInQuotes: Bool = false
+    let words: [Substring] = text.split { letter in
+      if letter == "`" { isInQuotes.toggle() }
+      return letter == "." && !isInQuotes
+    }
+    guard !words.isEmpty else { return nil }
+    parts = words.map { word in
+      let isQuoted: Bool = word.count > 2 && word.first == "`" && word.last == "`"
+      return Identifier(String(isQuoted ? word.dropFirst().dropLast() : word), span: .none, isQuoted: isQuoted)
+    }
+  }
+
+  /// The name with each part in backquotes, so that its case counts.
+  package var quoted: QualifiedName {
+    QualifiedName(parts: parts.map { Identifier($0.text, span: $0.span, isQuoted: true) })
+  }
+}
+
+extension Identifier {
+  /// The name in a time-series database: in small letters, unless it is in backquotes.
+  package var seriesText: String { isQuoted ? text : text.lowercased() }
+}
+
 /// A type as written where a type is expected: `INT`, `DECIMAL64(3)[]`, `INT VECTOR`, `BIGINT UNSIGNED`, `VARCHAR(20)`.
 package struct TypeName: Sendable, Hashable {
   /// The words in a row, as written: `["BIGINT", "UNSIGNED"]`, `["INT", "VECTOR"]`.

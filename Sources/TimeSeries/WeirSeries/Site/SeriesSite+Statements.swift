@@ -8,14 +8,16 @@ extension SeriesSite: TimeSeriesStatements {
   package var areHeldByThisTask: Bool { lock.isHeldByThisTask }
 
   package func hasDatabase(_ name: String) -> Bool {
-    let name = name.lowercased()
-    return InformationSchema.names.contains(name) || isKnown(name)
+    let small = name.lowercased()
+    return InformationSchema.names.contains(small) || isKnown(small) || small != name && isKnown(name)
   }
 
   package func hadDatabase(_ name: String) -> Bool { lock.withLock { droppedNames.contains(name.lowercased()) } }
 
   package func hasTable(_ name: String, in session: SessionContext) -> Bool {
-    session.timeSeriesDatabase.map { hasTable(name.lowercased(), in: $0) } ?? false
+    guard let database = session.timeSeriesDatabase else { return false }
+    let small = name.lowercased()
+    return hasTable(small, in: database) || small != name && hasTable(name, in: database)
   }
 
   package func understands(_ query: SelectStatement) -> Bool {

@@ -32,11 +32,6 @@ package struct SeriesColumn: Sendable, Hashable {
   }
 }
 
-extension Identifier {
-  /// The name as it is kept: in small letters unless it is quoted.
-  package var seriesText: String { isQuoted ? text : text.lowercased() }
-}
-
 extension [SeriesColumn] {
   package func index(of name: Identifier) -> Int? { firstIndex { $0.name == name.seriesText } }
 
