@@ -230,12 +230,13 @@ final class SessionEngine: Engine, @unchecked Sendable {
     if let table = session.globals.value(name)?.table ?? session.shared.value(name)?.table {
       return try show(table.snapshot, from: offset, into: output)
     }
-    guard let series = session.timeSeries, let feed = try series.feed(name, false, in: session) else {
+    guard let series = session.timeSeries, let table = QualifiedName(text: name),
+      let feed = try series.feed(name, false, inUTC: false, in: session)
+    else {
       throw KernelError(.name, "there is no table `\(name)` in memory")
     }
     let rows = feed.snapshot
     if offset != nil { return try show(rows, from: offset, into: output) }
-    let table = QualifiedName(parts: name.split(separator: ".").map { Identifier(String($0), span: .none) })
     _ = try show(try series.table(table, in: session).snapshot, from: nil, into: output)
     return rows.firstOffset + rows.rowCount
   }

@@ -54,8 +54,9 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
 
   /// A stream table that gets the rows that come to a table, `t` or `d.t`, from now on.
   /// - Parameter hasRemoved: whether it also gets those that are no more, and a column `weight` of 1 or -1.
+  /// - Parameter inUTC: whether its times are in UTC, and not in the session's zone.
   /// - Returns: nil when there is no such table.
-  func feed(_ name: String, _ hasRemoved: Bool, in session: SessionContext) throws -> Table?
+  func feed(_ name: String, _ hasRemoved: Bool, inUTC: Bool, in session: SessionContext) throws -> Table?
 
   /// The rows of a table for an ordinary query, in a table that cannot be changed.
   func table(_ name: QualifiedName, in session: SessionContext) throws -> Table

@@ -1,4 +1,5 @@
 import WeirSeries
+import WeirTables
 
 /// The rows that come to a table, in their order. Each batch has all rows that were unread.
 ///
@@ -31,9 +32,18 @@ public struct RowBatches: AsyncSequence, Sendable {
     /// - Throws: `CancellationError`; `WeirError` of kind `runtime` when a script has ended the subscription or
     ///   dropped the table, and when the session was closed before all its rows had come.
     public mutating func next() async throws -> Rows? {
-      guard var rows = try await lease.feed.next() else { return nil }
-      if let times { rows.origins = rows.table.columns.map { $0.type.hasDate ? times : nil } }
-      return rows
+      guard let rows = try await lease.feed.next() else { return nil }
+      guard let times else { return rows }
+      var table = rows.table
+      var origins = table.columns.map { $0.type.hasDate ? times : nil }
+      for index in origins.indices where lease.feed.hasInstants {
+        guard let shown = try WeirError.catching({ try times.showing(table.columns[index]) }) else { continue }
+        table.columns[index] = shown.times
+        origins[index] = shown.origin
+      }
+      var local = Rows(table)
+      local.origins = origins
+      return local
     }
   }
 

@@ -31,6 +31,7 @@ final class RowFeed: Sendable {
     home = workspace?.site.settings.home
   }
 
+  var hasInstants: Bool { reader.hasInstants }
   var isClosed: Bool { closed.load(ordering: .acquiring) }
 
   /// Runs `body`, in which the calling task waits for a session. Meanwhile that session's statements do not wait for

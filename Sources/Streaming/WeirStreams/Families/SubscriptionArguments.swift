@@ -93,7 +93,9 @@ enum SubscriptionArguments {
   /// - Parameter hasRemoved: whether a time-series table also tells which rows are no more.
   /// - Throws: `.value` when there is no such table.
   static func streamTable(_ name: String, _ session: SessionContext, hasRemoved: Bool = false) throws -> Table {
-    if session.shared.value(name) == nil, let table = try session.timeSeries?.feed(name, hasRemoved, in: session) {
+    if session.shared.value(name) == nil,
+      let table = try session.timeSeries?.feed(name, hasRemoved, inUTC: false, in: session)
+    {
       return table
     }
     if session.shared.value(name) != nil { try session.shared.require(.read, to: name) }

@@ -13,6 +13,8 @@ package final class StreamReader: @unchecked Sendable {
   private let hub: StreamHub
   private let subscription: Subscription
   private var isClosed = false
+  /// Whether the rows are those of a time-series table. Their times are instants, in UTC.
+  package let hasInstants: Bool
 
   /// The time for which a call waits before the reader is assumed to be waiting for it.
   private static let stallNanoseconds: Int64 = 2_000_000_000
@@ -31,8 +33,11 @@ package final class StreamReader: @unchecked Sendable {
       return alias
     }
     let remote = try network?.stream(name, at: node, for: action, reconnects: true, in: session)
-    let table = try remote?.table ?? SubscriptionArguments.streamTable(name, session)
-    guard remote != nil || session.shared.value(name) != nil || offset == MessageBlock.latest else {
+    let isShared = remote != nil || session.shared.value(name) != nil
+    let series = isShared ? nil : try session.timeSeries?.feed(name, false, inUTC: true, in: session)
+    hasInstants = series != nil
+    let table = try remote?.table ?? series ?? SubscriptionArguments.streamTable(name, session)
+    guard isShared || offset == MessageBlock.latest else {
       throw KernelError.value("`\(name)` publishes only new rows, so a subscription to it takes no offset")
     }
     var options = SubscriptionOptions()

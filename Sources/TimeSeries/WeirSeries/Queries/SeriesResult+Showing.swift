@@ -32,6 +32,14 @@ package enum ColumnOrigin: @unchecked Sendable {
     case .bytes: return nil
     }
   }
+
+  /// Converts instants to the times of the zone of this origin.
+  /// - Returns: nil for a column without instants, and for another kind of origin.
+  package func showing(_ utc: Vector) throws -> (times: Vector, origin: ColumnOrigin)? {
+    guard case .zone(let zone) = self, utc.storage == .int64, utc.type == .timestamp || utc.type == .nanotimestamp
+    else { return nil }
+    return (try ZoneConversion.convert(utc, from: .utc, to: zone), .instants(utc))
+  }
 }
 
 /// An `OutputSink` that passes results to a program which knows instants and bytes.

@@ -226,26 +226,25 @@ extension SeriesSite: TimeSeriesStatements {
     return try tableOrFamily(table, in: session, for: .insert)
   }
 
-  package func feed(_ name: String, _ hasRemoved: Bool, in session: SessionContext) throws -> Table? {
-    let parts = name.split(separator: ".").map { Identifier(String($0), span: .none, isQuoted: true) }
-    guard let last = parts.last, parts.count < 3 else { return nil }
+  package func feed(_ name: String, _ hasRemoved: Bool, inUTC: Bool, in session: SessionContext) throws -> Table? {
+    guard let written = QualifiedName(text: name), written.parts.count < 3 else { return nil }
     return try withLock(on: .all) {
-      try requireNoCall()
-      let database = database(parts.count == 2 ? parts[0].text : session.timeSeriesDatabase ?? "")
+      try requireNoCall(isChange: false)
+      func source(_ name: QualifiedName) -> SeriesSource? {
+        let database = database(name.qualifiers.first?.seriesText ?? session.timeSeriesDatabase ?? "")
+        return database?.table(name.last.seriesText).map { SeriesSource($0, name: nil) }
+          ?? database?.superTable(name.last.seriesText).map { SeriesSource($0, name: nil) }
+      }
+      let zone: TimeZone? = inUTC ? nil : zone(of: session)
+      // A table or topic that is spelled so comes before the table that SQL would mean.
+      let exact = source(written.quoted)
+      if exact == nil, let table = try feedTable(ofTopic: name, hasRemoved: hasRemoved, zone) { return table }
+      guard let source = exact ?? source(written), let found = source.found else { return nil }
       // The name of a mirror means its source.
-      if database?.table(last.text)?.columns.dropFirst().first?.name == StreamMirror.keyName,
-        try session.catalog.wideFeed?(name, session) != nil
-      {
-        return nil
-      }
-      let source =
-        database?.table(last.text).map { SeriesSource($0, name: nil) }
-        ?? database?.superTable(last.text).map { SeriesSource($0, name: nil) }
-      guard let source, let found = source.found else {
-        return try feedTable(ofTopic: name, hasRemoved: hasRemoved, zone(of: session))
-      }
+      let isMirror = source.columns.dropFirst().first?.name == StreamMirror.keyName
+      if isMirror || exact == nil, try session.catalog.wideFeed?(name, session) != nil { return nil }
       try require(.read, toAllOf: found)
-      let table = try feedTable(source, hasRemoved: hasRemoved, zone(of: session))
+      let table = try feedTable(source, hasRemoved: hasRemoved, zone)
       table.secure(as: found.secured)
       return table
     }

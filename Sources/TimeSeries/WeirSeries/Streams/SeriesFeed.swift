@@ -12,18 +12,23 @@ final class SeriesFeed {
   var topic: String?
   private let projection: TopicProjection
   private let clock: SeriesClock
+  /// Whether it was made for a reader that needs instants. Handlers get another feed, with local times.
+  private let isForInstants: Bool
   /// Gives a notice once.
   private let notify: (String) -> Void
 
   /// The stream table keeps about as many rows in memory, so that slow handlers find theirs.
   private static let rowsMax = 1_000_000
 
-  /// - Parameter projection: nil for all rows and columns.
+  /// - Parameters:
+  ///   - projection: nil for all rows and columns.
+  ///   - zone: nil for instants, which are times in UTC.
   init(
-    _ source: SeriesSource, _ projection: TopicProjection? = nil, hasRemoved: Bool, _ zone: TimeZone, at site: Site
+    _ source: SeriesSource, _ projection: TopicProjection? = nil, hasRemoved: Bool, _ zone: TimeZone?, at site: Site
   ) throws {
     notify = { [weak site] in site?.notifyOnce([$0]) }
-    (self.hasRemoved, clock) = (hasRemoved, SeriesClock(precision: source.precision, zone: zone))
+    (self.hasRemoved, clock) = (hasRemoved, SeriesClock(precision: source.precision, zone: zone ?? .utc))
+    isForInstants = zone == nil
     let isFamily = if case .family = source.kind { true } else { false }
     let all = isFamily ? source.columns.indices : 0..<source.valueCount
     self.projection =
@@ -41,6 +46,12 @@ final class SeriesFeed {
     table = Table(try TableSnapshot(names: names, columns: columns), kind: .stream)
     table.becomeFeed()
     try table.purgeCache(by: CachePurge(rowsMax: SeriesFeed.rowsMax, ageRule: nil))
+  }
+
+  /// Whether a further subscriber can share the feed.
+  /// - Parameter zone: as for `init`.
+  func serves(hasRemoved: Bool, _ zone: TimeZone?) -> Bool {
+    self.hasRemoved == hasRemoved && (zone == nil ? clock.zone.isUTC : !isForInstants)
   }
 
   /// The rows of the stream table that tell of a change: first those that are no more, then the new ones.

@@ -162,5 +162,5 @@ extension SeriesWriter: InstantTarget {
 }
 
 extension SeriesWriter: ReopenableObject {
-  package var openingCall: [String] { ["seriesTable", name.parts.map(\.text).joined(separator: ".")] }
+  package var openingCall: [String] { ["seriesTable", name.parts.map(\.seriesText).joined(separator: ".")] }
 }

@@ -88,9 +88,9 @@ extension SeriesSite {
   func topic(named name: String) -> SeriesTopic? { topics.first { $0.name == name || $0.name == name.lowercased() } }
 
   /// The stream table that follows a topic; nil where there is no such topic.
-  func feedTable(ofTopic name: String, hasRemoved: Bool, _ zone: TimeZone) throws -> Table? {
+  func feedTable(ofTopic name: String, hasRemoved: Bool, _ zone: TimeZone?) throws -> Table? {
     guard let topic = topic(named: name) else { return nil }
-    if let known = network.feeds.first(where: { $0.topic == topic.name && $0.hasRemoved == hasRemoved }) {
+    if let known = network.feeds.first(where: { $0.topic == topic.name && $0.serves(hasRemoved: hasRemoved, zone) }) {
       try known.table.require(.read)
       if let source = known.source.source.found { try require(.read, toAllOf: source) }
       return known.table

@@ -9,10 +9,10 @@ extension SeriesSite {
   }
 
   /// The stream table that follows a table; made when it is first asked for.
-  func feedTable(_ source: SeriesSource, hasRemoved: Bool, _ zone: TimeZone) throws -> Table {
+  func feedTable(_ source: SeriesSource, hasRemoved: Bool, _ zone: TimeZone?) throws -> Table {
     let wanted = try StreamSource(source, used: [])
     if let known = network.feeds.first(where: {
-      $0.topic == nil && $0.hasRemoved == hasRemoved && $0.source.store === wanted.store
+      $0.topic == nil && $0.serves(hasRemoved: hasRemoved, zone) && $0.source.store === wanted.store
         && $0.source.table === wanted.table
     }) {
       return known.table

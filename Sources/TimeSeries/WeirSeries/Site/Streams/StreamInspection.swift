@@ -14,9 +14,12 @@ package enum SeriesCatalog {
 
   private static let streamInspection: [Builtin] = [
     Builtin("seriesTable(name)") { call in
-      let parts = try call.string(0).split(separator: ".").map { Identifier(String($0), span: .none, isQuoted: true) }
-      guard !parts.isEmpty else { throw KernelError(.name, "`seriesTable` takes the name of a table") }
-      return Cell(object: try SeriesWriter(QualifiedName(parts: parts), in: call.session), kind: .resource)
+      guard let written = QualifiedName(text: try call.string(0)) else {
+        throw KernelError(.name, "`seriesTable` takes the name of a table")
+      }
+      let site = SeriesSite.of(call.session)
+      let isExact = try site.exists(written.quoted, in: call.session) || !site.exists(written, in: call.session)
+      return Cell(object: try SeriesWriter(isExact ? written.quoted : written, in: call.session), kind: .resource)
     },
     Builtin("verifyStream(name)") { call in
       let name = try call.string(0)
