@@ -75,7 +75,9 @@ public final class AsyncSession: Sendable {
     to table: String, from start: RowBatches.Start = .next, capacity: Int = RowBatches.defaultCapacity,
     node: String? = nil
   ) async throws -> RowBatches {
-    let batches = try await withSession { try $0.subscribe(to: table, from: start, capacity: capacity, node: node) }
+    let batches = try await withSession {
+      try $0.subscribe(to: table, from: start, capacity: capacity, node: node, isBlocking: false)
+    }
     batches.lease.feed.adopt()
     return batches
   }

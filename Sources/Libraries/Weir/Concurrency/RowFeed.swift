@@ -127,12 +127,20 @@ extension Session {
   ///   - start: a time-series table gives only its next rows.
   ///   - capacity: a writer waits, after its rows are stored, while so many rows are unread. A session does not wait
   ///     while the loop's own task awaits it. If another task calls it during a turn of the loop, it waits for two
-  ///     seconds at most. The rows of a replicated table wait on its nodes.
+  ///     seconds at most. The same limit holds for this session itself, whose calls may block the thread of the
+  ///     loop. The rows of a replicated table wait on its nodes.
   ///   - node: a node of the session's cluster that has the table; the subscription follows the leader.
   /// - Throws: `WeirError` of kind `value` when there is no such table, node or row; `range` for a capacity below 1.
   public func subscribe(
     to table: String, from start: RowBatches.Start = .next, capacity: Int = RowBatches.defaultCapacity,
     node: String? = nil
+  ) throws -> RowBatches {
+    try subscribe(to: table, from: start, capacity: capacity, node: node, isBlocking: true)
+  }
+
+  /// - Parameter isBlocking: false for the session of an `AsyncSession`.
+  func subscribe(
+    to table: String, from start: RowBatches.Start, capacity: Int, node: String?, isBlocking: Bool
   ) throws -> RowBatches {
     let reader = try run {
       guard capacity > 0 else { throw KernelError.range("the capacity is at least 1 row, got \(capacity)") }
@@ -147,6 +155,7 @@ extension Session {
         try StreamReader(table, server: node, offset: offset, rowsMax: capacity, in: context)
       }
     }
+    if isBlocking { reader.setBlocking(context.rowOrigin) }
     let feed = RowFeed(reader, in: workspace)
     feeds.removeAll(where: \.isClosed)
     feeds.append(feed)

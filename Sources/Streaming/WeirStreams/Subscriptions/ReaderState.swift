@@ -15,6 +15,10 @@ struct ReaderState {
   /// Whether the reader has got a batch, and has not asked for the next one.
   var isProcessing = false
   var calls: [Call] = []
+  /// See `StreamReader.setBlocking`.
+  var blockingOrigin: RowOrigin?
+  /// The deadline of `blockingOrigin`; nil until it waits, and again when the reader takes rows.
+  var stallEnd: Int64?
   var hasReportedOverflow = false
   /// The origin of the session that has subscribed.
   var owner: RowOrigin?
@@ -26,8 +30,12 @@ struct ReaderState {
   var wakers: [@Sendable () -> Void] = []
 
   /// The earliest deadline among the calls that wait for the rows of an origin; nil without such a call.
-  func deadline(for origin: RowOrigin) -> Int64? {
-    calls.lazy.filter { origin.belongs(to: $0.origin) }.map(\.deadline).min()
+  mutating func deadline(for origin: RowOrigin, now: Int64) -> Int64? {
+    if let blockingOrigin, origin.belongs(to: blockingOrigin) {
+      stallEnd = stallEnd ?? now + StreamReader.stallNanoseconds
+      return stallEnd
+    }
+    return calls.lazy.filter { origin.belongs(to: $0.origin) }.map(\.deadline).min()
   }
 
   mutating func wake() {

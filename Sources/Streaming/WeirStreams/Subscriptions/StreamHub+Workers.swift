@@ -44,7 +44,7 @@ extension StreamHub {
         var deadline = Deadline.never
         if let origin = RowOrigin.current {
           if subscription.reader.awaitedOrigins.contains(where: origin.belongs) { break }
-          if let time = subscription.reader.deadline(for: origin) {
+          if let time = subscription.reader.deadline(for: origin, now: now) {
             guard time > now else { return !exchange(&subscription.reader.hasReportedOverflow, with: true) }
             deadline = Deadline(after: max(0, time - now))
           }
@@ -59,7 +59,7 @@ extension StreamHub {
     guard isFirstOverflow else { return }
     notify(
       "weir: the subscription to `\(subscription.tableName)` exceeds its capacity, because its loop may be waiting for "
-        + "the session that writes; give the tasks of the loop another session")
+        + "the session that writes; write with another session, from a task outside of the loop")
   }
 
   // MARK: Workers

@@ -17,7 +17,7 @@ package final class StreamReader: @unchecked Sendable {
   package let hasInstants: Bool
 
   /// The time for which a call waits before the reader is assumed to be waiting for it.
-  private static let stallNanoseconds: Int64 = 2_000_000_000
+  static let stallNanoseconds: Int64 = 2_000_000_000
 
   /// - Parameters:
   ///   - server: the node that publishes the table; nil for the session's own site.
@@ -86,7 +86,7 @@ package final class StreamReader: @unchecked Sendable {
       defer {
         hub.monitor.withLock {
           subscription.endStep(with: outcome)
-          if case .handle = step { subscription.reader.isProcessing = true }
+          if case .handle = step { (subscription.reader.isProcessing, subscription.reader.stallEnd) = (true, nil) }
           hub.monitor.wakeAll()
         }
       }
@@ -128,6 +128,10 @@ package final class StreamReader: @unchecked Sendable {
       if subscription.isCrowded.load(ordering: .relaxed) { hub.monitor.wakeAll() }
     }
   }
+
+  /// Names a session whose calls block their thread, which may be that of the reader. So the session stops waiting for
+  /// room when the reader has taken no rows for two seconds.
+  package func setBlocking(_ origin: RowOrigin) { hub.monitor.withLock { subscription.reader.blockingOrigin = origin } }
 
   /// Records a call of a session by another task than the reader. If the reader is processing a batch, that may be its
   /// child task. So the session stops waiting for room when the reader has not come back in two seconds.
