@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -15,9 +16,9 @@ extension Session {
   ///   - signature: the name and the parameters. Brackets mark optional parameters, which come last, and `args...` any
   ///     number of arguments. A default, as in `[scale=1]`, is for readers only.
   ///   - body: gets one value per parameter, null for an omitted argument. From queries and stream engines that is a
-  ///     whole column, for which it gives one of the same length. Its errors become errors of the script at the call; a
-  ///     `WeirError` keeps its kind, and its place in a script of this workspace. When a script asks for it, several
-  ///     threads call it at once.
+  ///     whole column, for which it gives one of the same length. Its errors become errors of the script at the call,
+  ///     with the original as ``WeirError/underlyingError``; a `WeirError` keeps its kind, and its place in a script of
+  ///     this workspace. When a script asks for it, several threads call it at once.
   /// - Throws: `WeirError` of kind `syntax` for an invalid signature.
   public func register(_ signature: String, _ body: @escaping @Sendable ([Value]) throws -> Value) throws {
     let parameterCount = HostSignature(signature)?.parameterCount ?? 0
@@ -74,7 +75,7 @@ package enum HostFunction {
       } catch let error as KernelError {
         throw error
       } catch {
-        throw KernelError(.user, "\(error)")
+        throw KernelError(.user, "\(error)", cause: .hostFunction(0, ThrownError(error)))
       }
     }
   }

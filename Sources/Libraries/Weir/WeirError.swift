@@ -48,6 +48,11 @@ public struct WeirError: Error, CustomStringConvertible {
   /// The error as scripts know it, and the texts that its place refers to; nil for one from outside of a script.
   private let origin: (error: ScriptError, sources: SourceLibrary)?
 
+  /// The error that a function of `register` has thrown; nil for other errors.
+  public var underlyingError: (any Error)? {
+    if case .hostFunction(_, let thrown)? = cause { thrown?.error } else { nil }
+  }
+
   package var cause: ErrorCause? { origin?.error.cause }
 
   package init(_ error: any Error, in context: SessionContext) {
@@ -86,7 +91,10 @@ public struct WeirError: Error, CustomStringConvertible {
   /// The error within a script that called the host program. It keeps its place in a text that the script's session
   /// knows.
   func asScriptError(in session: SessionContext) -> ScriptError {
-    guard let origin else { return ScriptError(ScriptError.Kind(rawValue: kind) ?? .user, message, at: .none) }
+    guard let origin else {
+      let cause = ErrorCause.hostFunction(0, ThrownError(self))
+      return ScriptError(ScriptError.Kind(rawValue: kind) ?? .user, message, at: .none, cause: cause)
+    }
     guard origin.sources !== session.sources else { return origin.error }
     return ScriptError(origin.error.kind, message, at: .none, hint: origin.error.hint, cause: origin.error.cause)
   }

@@ -44,8 +44,9 @@ package enum ErrorCause: Sendable, Equatable {
   case notBuilt
   /// The dates of a text file cannot be read without a pattern.
   case unknownDateFormat
-  /// A function of the host program has failed. That program finds its own error by the number.
-  case hostFunction(Int32)
+  /// A function of the host program has failed. A C program finds its own error by the number, and a Swift program has
+  /// it in the `ThrownError`.
+  case hostFunction(Int32, ThrownError? = nil)
   /// The setting `warningsAsErrors` has turned a warning into this error.
   case warning
 
@@ -60,6 +61,15 @@ package enum ErrorCause: Sendable, Equatable {
     case longerType, unusedByStreams, ownSuperTable, rowSyntax, timestampColumn, timestampValue, timeRange
     case valueLength, deleteCondition, unambiguousColumn, singleGroup, windowAggregate
   }
+}
+
+/// An error that a function of a Swift program has thrown.
+package final class ThrownError: Sendable, Equatable {
+  package let error: any Error
+
+  package init(_ error: any Error) { self.error = error }
+
+  package static func == (left: ThrownError, right: ThrownError) -> Bool { left === right }
 }
 
 /// An error that can have a cause.
