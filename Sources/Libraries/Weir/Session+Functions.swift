@@ -50,6 +50,7 @@ extension Session {
   /// - Precondition: called within `run`.
   package func call(_ function: Function, _ arguments: [Value]) throws -> Value {
     let slab = ArgumentSlab(count: arguments.count)
+    try context.admit(Caveats(of: arguments))
     for (index, argument) in arguments.enumerated() { slab[index] = try argument.argument() }
     return Value(try context.callFromOutside(function, slab.cells, count: slab.count).deepCopy(), from: context)
   }
@@ -68,8 +69,13 @@ package enum HostFunction {
     return .ofHost(signature, []) { call in
       try call.session.checkUserFunction()
       let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy(), from: call.session) : nil }
+      let span = call.span
       do {
-        return try body(arguments).argument()
+        let result = try body(arguments)
+        try call.session.admit(result.caveats, at: span)
+        return try result.argument()
+      } catch let error as ScriptError {
+        throw error
       } catch let error as WeirError {
         throw error.asScriptError(in: call.session)
       } catch let error as KernelError {

@@ -15,6 +15,8 @@ extension Session {
     }
     set {
       guard let newValue else { return context.globals.remove(variable) }
+      // A setter cannot throw the error that a warning may be.
+      do { try context.admit(newValue.caveats) } catch { context.site.notifyOnce(["\(error)"]) }
       context.globals.set(variable, newValue.cell.deepCopy())
     }
   }

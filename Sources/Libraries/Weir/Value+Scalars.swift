@@ -59,8 +59,11 @@ extension Value {
     self.init(cell)
   }
 
-  /// A LONG.
-  public init(_ integer: Int) { self.init(Cell.long(integer)) }
+  /// A LONG. `Int.min` is null, with a warning when a session gets it.
+  public init(_ integer: Int) {
+    self.init(Cell.long(integer))
+    caveats.hasNullInteger = integer == .min
+  }
   /// A DOUBLE; null for NaN.
   public init(_ number: Double) { self.init(number.isNaN ? Cell.null(.double) : Cell.double(number)) }
   /// A BOOL.

@@ -39,6 +39,7 @@ extension Value {
       return try Table(names: columns.map(\.0), columns: vectors)
     }
     self.init(Cell.table(table))
+    caveats = Caveats(of: columns.map(\.1))
   }
 
   /// The value of a key in a dictionary with string keys; nil for other values, and when there is no such key.

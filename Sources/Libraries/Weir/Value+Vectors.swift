@@ -75,11 +75,17 @@ extension Value {
 
   /// A vector of LONG.
   /// - Throws: `WeirError` of kind `memory`.
-  public init(_ integers: [Int]) throws { try self.init(integers.map { Int64($0) }) }
+  public init(_ integers: [Int]) throws {
+    try self.init(integers.map { Int64($0) })
+    caveats.hasNullInteger = integers.contains(.min)
+  }
 
   /// A vector of LONG in which nil is null.
   /// - Throws: `WeirError` of kind `memory`.
-  public init(_ integers: [Int?]) throws { try self.init(integers.map { $0.map { Int64($0) } }) }
+  public init(_ integers: [Int?]) throws {
+    try self.init(integers.map { $0.map { Int64($0) } })
+    caveats.hasNullInteger = integers.contains(Int.min)
+  }
 
   /// A vector whose elements `fill` writes directly, without a copy.
   ///
@@ -127,6 +133,7 @@ extension Value {
     let tuple = AnyVector(capacity: members.count)
     for member in members { tuple.push(member.heldCell.deepCopy()) }
     self.init(Cell.vector(tuple))
+    caveats = Caveats(of: members)
   }
 
   private static func makeVector<Number: ColumnNumber>(

@@ -33,10 +33,14 @@ public struct Value: CustomStringConvertible {
   }
 
   private let box: Box
+  var caveats = Caveats()
 
   package init(_ cell: consuming Cell) { box = Box(cell, .void, nil) }
   package init(_ cell: consuming Cell, exactForm: consuming Cell) { box = Box(cell, exactForm, nil) }
-  init(_ cell: consuming Cell, origins: [ColumnOrigin?]?) { box = Box(cell, .void, origins) }
+  init(_ cell: consuming Cell, origins: [ColumnOrigin?]?, caveats: Caveats) {
+    box = Box(cell, .void, origins)
+    self.caveats = caveats
+  }
 
   /// A value that leaves a session.
   init(_ cell: consuming Cell, from session: SessionContext, origins: [ColumnOrigin?]? = nil) {

@@ -75,4 +75,7 @@ package enum Warning: String, CaseIterable, Sendable {
   case resultLoss = "result-loss"
   case editedState = "edited-state"
   case sourceGap = "source-gap"
+  case decimalDivision = "decimal-division"
+  case nullInteger = "null-integer"
+  case tableCase = "table-case"
 }

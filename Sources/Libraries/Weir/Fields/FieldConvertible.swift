@@ -27,6 +27,10 @@ extension FieldConvertible {
     else {
       throw WeirError(.range, "the \(Self.self) \(field.shortText) is out of the range of its type in the language")
     }
+    if Self.fieldType == .decimal128 {
+      let caveats = Caveats(decimalsOf: Self.self, scale: cell.vector?.scale ?? cell.scale)
+      return Value(cell, origins: nil, caveats: caveats)
+    }
     guard let exact = field.exactForm else { return Value(cell) }
     // Instants before 1678 or after 2261 have no nanoseconds, and neither has a list with one of them.
     guard let form = try WeirError.catching({ try exact.cell(declared: nil) ?? exact.cell(declared: .timestamp) })

@@ -67,6 +67,15 @@ final class TableDraft {
     return try TableSnapshot(names: names, columns: vectors)
   }
 
+  /// - Parameter table: the result of `finished`.
+  func caveats(of table: TableSnapshot) -> Caveats {
+    var caveats: Caveats = Caveats()
+    for (column, values) in zip(columns, table.columns) where column.declared == .decimal128 {
+      caveats.add(Caveats(decimalsOf: column.swiftType, scale: values.scale))
+    }
+    return caveats
+  }
+
   func column(of key: String) -> Int {
     let slot = slots.slot(of: key)
     guard slot == columns.count else { return slot }
