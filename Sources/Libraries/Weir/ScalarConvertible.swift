@@ -12,7 +12,8 @@ public enum ScalarElement: Sendable {
   case text(String)
 }
 
-/// A parameter or result type of a typed function: `Double`, `Int`, `Bool`, `String`, or an optional of them.
+/// A parameter or result type of a typed function: `Double`, `Int`, `Bool`, `String`, or an optional of them. The
+/// product `WeirFoundation` adds `Date` and `Decimal`.
 ///
 /// ```swift
 /// try session.register("half") { (number: Double) in number / 2 }
@@ -24,6 +25,11 @@ public protocol ScalarConvertible: Sendable {
   init?(element: ScalarElement)
   var scalarElement: ScalarElement { get }
 }
+
+/// A type of typed functions that a `ScalarElement` cannot describe, because it has a unit or a scale.
+package protocol FieldScalar: FieldConvertible {}
+
+extension Optional: FieldScalar where Wrapped: FieldScalar {}
 
 extension Double: ScalarConvertible {
   public static var scalarType: String { "DOUBLE" }

@@ -24,6 +24,7 @@ extension Field {
     case (.text(let text)?, .bytes):
       guard wanted == .blob, let bytes = BinaryText.bytes(of: text) else { return nil }
       self = .bytes(bytes)
+    case (.null?, .emptyText): self = .text("")
     case (.timestamp(var time)?, _):
       time.offsetSeconds = origin.offsetSeconds(in: column, at: row)
       self = .timestamp(time)

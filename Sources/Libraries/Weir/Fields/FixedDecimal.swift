@@ -39,6 +39,14 @@ public struct FixedDecimal: Sendable, Hashable, Comparable, Codable, LosslessStr
     return rest == 0 ? FixedDecimal(unscaled: whole, scale: other) : nil
   }
 
+  /// The number without the digits after a scale, rounded half away from zero.
+  func rounded(toAtMost other: Int) -> FixedDecimal {
+    guard other < scale else { return self }
+    let unit: Int128 = DecimalScale.power(scale - other)
+    let (whole, rest) = unscaled.quotientAndRemainder(dividingBy: unit)
+    return FixedDecimal(unscaled: abs(rest) < unit / 2 ? whole : whole + rest.signum(), scale: other) ?? self
+  }
+
   public var description: String {
     let digits = String(unscaled.magnitude)
     let padded = String(repeating: "0", count: max(0, scale + 1 - digits.count)) + digits

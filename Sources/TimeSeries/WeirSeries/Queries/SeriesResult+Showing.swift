@@ -12,6 +12,8 @@ package enum ColumnOrigin: @unchecked Sendable {
   case zone(TimeZone)
   /// The strings are `BinaryText`.
   case bytes
+  /// The only element is the empty string, which a scalar takes for null.
+  case emptyText
 
   /// The origin of the times that a session gets from time-series tables; nil where its clocks show UTC.
   package static func ofTimes(in session: SessionContext) -> ColumnOrigin? {
@@ -29,7 +31,7 @@ package enum ColumnOrigin: @unchecked Sendable {
     case .zone(let zone):
       let seconds = TemporalConversion.floorDivide(time, unitsPerSecond)
       return Int32(clamping: seconds - zone.utcSeconds(ofLocal: seconds))
-    case .bytes: return nil
+    case .bytes, .emptyText: return nil
     }
   }
 
@@ -59,13 +61,19 @@ extension SeriesResult {
   /// Tells an `OriginObserver` of the session what the table of this result has lost.
   func reportOrigins(of table: Table, _ clock: SeriesClock, in session: SessionContext) throws {
     let isUTC = clock.zone.isUTC
+    func isEmptyText(_ index: Int) -> Bool {
+      guard count == 1, columns.count == 1, columns[0].type.form == .text, let strings = values[index] as? StringVector
+      else { return false }
+      return strings.bytes(at: 0).isEmpty && !strings.isNull(at: 0)
+    }
     let indices = columns.indices.filter { index in
-      columns[index].type.kind == .varbinary || (columns[index].type.form == .time && !isUTC)
+      columns[index].type.kind == .varbinary || (columns[index].type.form == .time && !isUTC) || isEmptyText(index)
     }
     guard !indices.isEmpty, let observer = session.output as? any OriginObserver else { return }
     let shown = table.snapshot.columns
     observer.didSelect(
       try indices.map { index -> (shown: Vector, origin: ColumnOrigin) in
+        if isEmptyText(index) { return (shown[index], .emptyText) }
         guard columns[index].type.form == .time else { return (shown[index], .bytes) }
         return (shown[index], .instants(try clock.precision.stored(values[index])))
       })

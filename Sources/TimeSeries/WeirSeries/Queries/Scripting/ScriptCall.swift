@@ -27,7 +27,9 @@ final class ScriptCall {
     let properties = try caller.statementSession?.properties(of: function)
     if properties?.isRowwise != true || properties?.stability != .immutable { caller.needsWholeColumns = true }
     shape = try caller.shape(of: key) {
-      try ScriptCall.trial(key, function, operands, isAggregate: isAggregate, caller, clock)
+      try CallOrigins.current.withValue(CallOrigins(clock)) {
+        try ScriptCall.trial(key, function, operands, isAggregate: isAggregate, caller, clock)
+      }
     }
   }
 
@@ -106,15 +108,19 @@ final class ScriptCall {
   /// Calls the function, and gives as many values as there are rows.
   private func column(_ columns: [Vector], count: Int) throws -> Vector {
     let arguments = ArgumentList(capacity: columns.count)
+    let origins = CallOrigins(clock)
     for (operand, values) in zip(operands, columns) {
-      arguments.push(ScriptCall.argument(try clock.shown(values, operand.type), isConstant: operand.isConstant))
+      let shown = try clock.shown(values, operand.type)
+      if operand.type.form == .time { origins.note(shown, ticks: values) }
+      arguments.push(ScriptCall.argument(shown, isConstant: operand.isConstant))
     }
-    let value =
+    let value = try CallOrigins.current.withValue(origins) {
       try hasColumns ? caller.call(function, arguments) : caller.constant(key) { try caller.call(function, arguments) }
-    return try received(value, count: count)
+    }
+    return try received(value, count: count, origins)
   }
 
-  private func received(_ value: borrowing Cell, count: Int) throws -> Vector {
+  private func received(_ value: borrowing Cell, count: Int, _ origins: CallOrigins) throws -> Vector {
     if value.isScalar, value.isNull { return try shape.type.form.stored.nulls(count: count) }
     guard let values = value.isScalar ? try Vector.repeating(value, count: count) : value.vector,
       let type = DataType(values.type, scale: values.scale, clock.precision)
@@ -136,7 +142,7 @@ final class ScriptCall {
       return try VectorExpression(own) { _ in try self.clock.received(values, type) }
         .converted(to: shape.type, clock).values(RowBatch([], count: count, now: 0))
     }
-    return try clock.received(values, type)
+    return try origins.result(values) ?? clock.received(values, type)
   }
 }
 
