@@ -21,10 +21,13 @@ package enum AccessGate {
   package static func activate() { active.store(true, ordering: .releasing) }
 
   /// - Parameter principal: nil for that of the task.
-  /// - Throws: `.value` with `<NoPrivilege>`.
+  /// - Throws: `.value` with `<NoPrivilege>`; `.unsupported` for a change that a strict transaction cannot roll back.
   package static func require(
     _ access: TableAccess, to object: @autoclosure () -> SecuredObject, for principal: Principal? = nil
   ) throws {
+    if access != .read, access != .describe, TableTransaction.isRunning, [.wide, .search].contains(object().kind) {
+      try TableTransaction.requireNoStrictOne(toChange: "a wide table or search table")
+    }
     guard isActive, let principal = principal ?? Principal.current else { return }
     if let refusal = try principal.policy.refusal(access, to: object(), for: principal.identity) { throw refusal }
   }

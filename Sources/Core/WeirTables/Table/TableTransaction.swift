@@ -42,6 +42,9 @@ package final class TableTransaction {
   private var members: [Member] = []
   private var places: [ObjectIdentifier: Int] = [:]
 
+  /// Whether a change that cannot be rolled back is an error. A `transaction` block commits some of them at once.
+  private var isStrict: Bool = false
+
   private init() {}
 
   /// Runs `body` as a transaction, or as a part of the current one of this task.
@@ -207,6 +210,24 @@ package final class TableTransaction {
       throw KernelError.unsupported(
         "\(directory) cannot be changed inside of a `transaction` block, which covers tables in memory and MVCC tables")
     }
+  }
+
+  /// Runs `body` as a transaction in which a change that cannot be rolled back is an error.
+  package static func performStrictly(_ body: () throws -> Void) throws {
+    try perform(isCommitted: true) {
+      let wasStrict: Bool = ofThisTask?.isStrict == true
+      ofThisTask?.isStrict = true
+      defer { ofThisTask?.isStrict = wasStrict }
+      try body()
+    }
+  }
+
+  /// - Throws: `.unsupported` within `performStrictly`.
+  package static func requireNoStrictOne(toChange target: StaticString) throws {
+    guard ofThisTask?.isStrict == true else { return }
+    throw KernelError(
+      .unsupported, "\(target) cannot be changed in this transaction, because the change could not be rolled back",
+      hint: "a transaction covers tables in memory and MVCC tables")
   }
 
   // MARK: The task's transaction

@@ -96,6 +96,7 @@ extension ClusterCatalog {
     let cluster = try call.cluster()
     let name = try call.string(0)
     try call.session.shared.require(.insert, to: name)
+    try TableTransaction.requireNoStrictOne(toChange: "a replicated table")
     let found = cluster.loop.perform {
       cluster.groups.lazy.compactMap { group in group.table(name).map { (group: group, id: $0.id, table: $0.table) } }
         .first

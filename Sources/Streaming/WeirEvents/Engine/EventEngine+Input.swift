@@ -11,6 +11,7 @@ extension EventEngine: RowTarget {
   /// Checks all events, then handles them in order.
   /// - Throws: `.type`, `.name` and `.value` for an event that does not fit the schema; then none is handled.
   func append(events: borrowing Cell) throws {
+    try TableTransaction.requireNoStrictOne(toChange: "a stream engine")
     let isNested = isEnteredByThisTask
     try enter { drain in
       try requireAlive()
@@ -30,6 +31,7 @@ extension EventEngine: RowTarget {
   /// Decodes and handles serialized events.
   /// - Throws: `.value` for the first malformed row, after all other rows are handled.
   func append(_ columns: [Vector]) throws -> Int {
+    try TableTransaction.requireNoStrictOne(toChange: "a stream engine")
     let count = columns.first?.count ?? 0
     let (types, blobs, times) = try eventColumns(columns)
     let isNested = isEnteredByThisTask

@@ -211,7 +211,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// - Throws: `.value` if the engine is protected, and the user of the task lacks the right.
   @inline(__always)
-  func require(_ access: TableAccess) throws { if isProtected.load(ordering: .relaxed) { try requireRight(access) } }
+  func require(_ access: TableAccess) throws {
+    if access != .read { try TableTransaction.requireNoStrictOne(toChange: "a stream engine") }
+    if isProtected.load(ordering: .relaxed) { try requireRight(access) }
+  }
 
   @inline(never)
   private func requireRight(_ access: TableAccess) throws {

@@ -61,7 +61,7 @@ extension SeriesSite: TimeSeriesStatements {
     let values: InsertValues? = if case .insert(let insert) = statement.kind { InsertValues(insert) } else { nil }
     let needed = values.map { scope(of: $0.targets.compactMap(\.name), in: session) }
     return try withLock(on: needed ?? scope(of: statement, in: session), reads: values == nil) {
-      if !statement.onlyReads { try requireNoCall() }
+      if !statement.onlyReads { try requireNoCall(isChange: !statement.setsTimeZone) }
       if session.isPortable { try requirePortable(statement, in: session) }
       if let values {
         try InsertRun(StatementRun(self, session, variables).following(statement.legacy), values).run()
@@ -354,6 +354,8 @@ extension Statement {
     default: false
     }
   }
+
+  fileprivate var setsTimeZone: Bool { if case .setTimeZone = kind { true } else { false } }
 
   /// Whether the journal stores its text.
   fileprivate var isStored: Bool {

@@ -198,8 +198,9 @@ package final class SeriesSite: @unchecked Sendable {
     }
   }
 
-  /// - Throws: `.unsupported` within a function of a stream or view.
-  func requireNoCall() throws {
+  /// - Throws: `.unsupported` within a function of a stream or view, and for a change within a strict transaction.
+  func requireNoCall(isChange: Bool = true) throws {
+    if isChange, !isRepeating { try TableTransaction.requireNoStrictOne(toChange: "a time-series table") }
     guard isCalling || Self.callingSite.value === self else { return }
     throw KernelError.unsupported("a function of a stream or view cannot change time-series tables")
   }

@@ -25,3 +25,16 @@ final class TransactionAction: Action {
     } catch { throw placed(error) }
   }
 }
+
+extension SessionContext {
+  /// Runs the calls of a host program as one transaction, in which a change that cannot be rolled back is an error.
+  package func performTransaction(_ body: () throws -> Void) throws {
+    let couldSpread: Bool = exchange(&canSpread, with: false)
+    defer { canSpread = couldSpread }
+    try enterFromOutside {
+      // Each statement waits for the handlers of earlier rows, which may need a table that the transaction has locked.
+      if !TableTransaction.isRunning { try site.services.settle() }
+      try TableTransaction.performStrictly(body)
+    }
+  }
+}
