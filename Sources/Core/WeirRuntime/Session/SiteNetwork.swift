@@ -15,6 +15,9 @@ package protocol SiteNetwork: AnyObject, Sendable {
   /// - Throws: `.io` for a node that cannot be reached.
   func makeSession(at name: String, for session: SessionContext, output: any OutputSink) throws -> SessionContext?
 
+  /// A writer that appends to a replicated table through the leader of its group; nil when no group has the table.
+  func replicatedTable(_ name: String, for session: SessionContext) throws -> (any RowTarget)?
+
   /// Says which nodes have a shared object that a script here does not find; nil when none has.
   func hint(forUnknownName name: String) -> String?
 

@@ -11,11 +11,6 @@ import WeirTables
 ///     for batch in batches { try append.add(batch, in: session) }
 ///     let count = try append.commit(in: session)
 package final class BatchAppend {
-  private enum Target {
-    case table(any RowTarget)
-    case series(QualifiedName)
-  }
-
   /// The name of a table, or the handle of one on disk.
   private let table: Value
   private var names: [String] = []
@@ -30,23 +25,17 @@ package final class BatchAppend {
 
   private var label: String { table.text ?? "the table" }
 
-  private func target(in session: Session) throws -> Target {
+  private func target(in session: Session) throws -> AppendDestination {
     guard let name = table.text else {
       guard table.form == .other, let target = try table.argument().rowTarget else {
         throw KernelError.type("the name of a table or a handle of `loadTable` is expected, got a \(table.form)")
       }
       return .table(target)
     }
-    let context: SessionContext = session.context
-    if context.globals.constants.contains(name) { throw KernelError.constant(name) }
-    guard let value = context.globals.value(name) ?? context.shared.value(name) else {
-      let path: QualifiedName = try session.seriesName(name)
-      // Reports a missing table before the rows are read.
-      _ = try SeriesWriter(path, in: context)
-      return .series(path)
-    }
-    guard let target = value.rowTarget else { throw KernelError.type("`\(name)` is not a table") }
-    return .table(target)
+    let target: AppendDestination = try AppendDestination(named: name, in: session.context)
+    // Reports a missing table before the rows are read.
+    if case .series(let path) = target { _ = try SeriesWriter(path, in: session.context) }
+    return target
   }
 
   /// The names of the columns that store instants, in small letters. Only time-series tables have such columns.
@@ -100,7 +89,7 @@ package final class BatchAppend {
   package func commit(in session: Session) throws -> Int {
     let context: SessionContext = session.context
     return try context.enterFromOutside {
-      let target: Target = try target(in: session)
+      let target: AppendDestination = try target(in: session)
       guard let rows = rows.take(), rows.rowCount > 0 else { return 0 }
       if rows.isSpilled { try rows.flush() }
       let spilled: SpilledResult? = rows.isSpilled ? SpilledResult(names: names, rows) : nil

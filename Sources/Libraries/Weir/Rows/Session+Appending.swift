@@ -14,23 +14,22 @@ extension Session {
   ///
   /// A record for a super table has the key `tbname`, and the tags of a new child. A time is rounded down to the unit
   /// of its column. Any other value that its column cannot hold is an error, and then no row is appended.
-  /// - Parameter table: a variable or shared table, also one on disk or an engine; or a time-series table, as `db.t`.
+  /// - Parameter table: a variable or shared table, also one on disk or an engine; a time-series table, as `db.t`, with
+  ///   backquotes around a name whose capitals count; or a replicated table of the session's cluster.
   /// - Throws: `WeirError` of kind `name` for an unknown table or column, `type` for a value that does not fit, `value`
   ///   for a row without a partition.
   public func append(_ records: some Sequence<some Encodable>, to table: String) throws {
     try run {
       try context.enterFromOutside {
-        if context.globals.constants.contains(table) { throw KernelError.constant(table) }
-        guard let target = context.globals.value(table) ?? context.shared.value(table) else {
-          return try append(records, toSeries: table)
+        switch try AppendDestination(named: table, in: context) {
+        case .table(let target): try append(records, to: target, named: table)
+        case .series(let name): try append(records, toSeries: name)
         }
-        try append(records, to: target, named: table)
       }
     }
   }
 
-  private func append(_ records: some Sequence<some Encodable>, to cell: borrowing Cell, named name: String) throws {
-    guard let target = cell.rowTarget else { throw KernelError.type("`\(name)` is not a table") }
+  private func append(_ records: some Sequence<some Encodable>, to target: any RowTarget, named name: String) throws {
     let shape = try target.writtenColumns()
     let draft = try TableDraft(like: shape, takesOtherColumns: false)
     try draft.add(records)
@@ -39,16 +38,7 @@ extension Session {
     try target.requireAppended(count, of: draft.rowCount, named: name)
   }
 
-  /// - Throws: `.name` for a text that cannot name a time-series table.
-  func seriesName(_ table: String) throws -> QualifiedName {
-    let parts = table.split(separator: ".").map { Identifier(String($0), span: .none) }
-    guard context.timeSeries != nil, parts.count == 2 || parts.count == 1 && context.timeSeriesDatabase != nil
-    else { throw KernelError(.name, "there is no table `\(table)`", cause: .unknownName) }
-    return QualifiedName(parts: parts)
-  }
-
-  private func append(_ records: some Sequence<some Encodable>, toSeries table: String) throws {
-    let name = try seriesName(table)
+  private func append(_ records: some Sequence<some Encodable>, toSeries name: QualifiedName) throws {
     // The shape has no tags.
     let draft = try TableDraft(like: try SeriesWriter(name, in: context).columnShape(), takesOtherColumns: true)
     let target = try RecordTarget(name, in: context)
