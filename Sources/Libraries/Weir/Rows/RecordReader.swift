@@ -12,11 +12,15 @@ final class RecordReader {
 
   /// The type that was asked for last, and whether it is read from one element. Finding that out is slow.
   private var known: (type: ObjectIdentifier, convertible: (any FieldConvertible.Type)?)?
+  private var isSnakeCase: Bool = false
 
   init(_ rows: Rows) { self.rows = rows }
 
   func record<Record: Decodable>(_ type: Record.Type, at row: Int) throws -> Record {
-    if known?.type != ObjectIdentifier(type) { known = (ObjectIdentifier(type), type as? any FieldConvertible.Type) }
+    if known?.type != ObjectIdentifier(type) {
+      known = (ObjectIdentifier(type), type as? any FieldConvertible.Type)
+      isSnakeCase = known?.convertible == nil && type is any SnakeCaseRecord.Type
+    }
     let decoder = FieldDecoder(reader: self, row: row, column: nil)
     next = 0
     do {
@@ -38,7 +42,7 @@ final class RecordReader {
     // An optional property asks for its key three times.
     if next > 0, rows.table.names[next - 1] == key { return next - 1 }
     let slot = slots.slot(of: key)
-    if slot == columns.count { columns.append(rows.table.columnIndex(key)) }
+    if slot == columns.count { columns.append(rows.table.columnIndex(key: key, inSnakeCase: isSnakeCase)) }
     if let column = columns[slot] { next = column + 1 }
     return columns[slot]
   }

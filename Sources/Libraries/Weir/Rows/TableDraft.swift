@@ -25,6 +25,7 @@ final class TableDraft {
   private(set) var names: [String] = []
   private var columns: [ColumnDraft] = []
   private var slots = KeySlots()
+  private var isSnakeCase: Bool = false
   private(set) var rowCount = 0
   /// The error of a call of `Encoder` that cannot throw.
   private var failure: WeirError?
@@ -45,6 +46,7 @@ final class TableDraft {
   func add(_ records: some Sequence<some Encodable>) throws {
     for record in records {
       try Interruption.check(atRow: rowCount)
+      if rowCount == 0 { isSnakeCase = record is any SnakeCaseRecord }
       do { try FieldEncoder(draft: self, column: nil).encode(record) } catch {
         if error is WeirError || error is KernelError { throw failure ?? error }
         throw WeirError(.value, "row \(rowCount) cannot be encoded: \(error)")
@@ -79,8 +81,10 @@ final class TableDraft {
   func column(of key: String) -> Int {
     let slot = slots.slot(of: key)
     guard slot == columns.count else { return slot }
-    let known = shape.flatMap { shape in shape.columnIndex(key).map { (shape.names[$0], shape.columns[$0]) } }
-    let name = known?.0 ?? key
+    let known = shape.flatMap { shape in
+      shape.columnIndex(key: key, inSnakeCase: isSnakeCase).map { (shape.names[$0], shape.columns[$0]) }
+    }
+    let name = known?.0 ?? (isSnakeCase ? key.inSnakeCase : key)
     if known == nil, !takesOtherColumns {
       refuse(.name, "there is no column `\(key)` among \(shape?.names.joined(separator: ", ") ?? "")")
     } else if names.contains(name) {
