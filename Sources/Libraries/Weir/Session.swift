@@ -17,8 +17,10 @@ import WeirTables
 public final class Session {
   package let context: SessionContext
   private let collector: LastValueSink
+  /// The plans of `execute` and `query`. They may refer to tables, so they are released before the workspace.
+  private(set) var units = UnitCache()
   /// Nil for a closed session.
-  private(set) var workspace: Workspace?
+  private(set) var workspace: Workspace? { willSet { units = UnitCache() } }
   /// How many scripts and calls run, one within the other.
   private var runCount = 0
   /// The subscriptions of `subscribe`, which end with `close`.

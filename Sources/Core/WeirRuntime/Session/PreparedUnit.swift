@@ -14,7 +14,7 @@ package final class PreparedUnit {
   /// Keeps the text for the locations of errors.
   private let source: SourceText
   private let variables: [String]
-  private let words: Set<String>
+  let words: Set<String>
   /// The statements between two `go`.
   private let parts: [[Statement]]
   private var lowered: [Lowered?]
@@ -73,6 +73,17 @@ package final class PreparedUnit {
     case .insert?, .update?, .delete?: true
     default: false
     }
+  }
+
+  /// Whether the nodes depend on nothing but the meanings of the words: on no file, and on no definition of their own.
+  var isRepeatable: Bool {
+    !words.contains("include") && parts.count == 1
+      && parts[0].allSatisfy { statement in
+        switch statement.kind {
+        case .expression, .assignment, .insert, .update, .delete: statement.span.file == source.file
+        default: false
+        }
+      }
   }
 
   package var startsWithInsert: Bool {

@@ -12,6 +12,9 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
   /// has to be passed in small letters.
   func hasDatabase(_ name: String) -> Bool
 
+  /// Changes whenever a database is created or dropped.
+  var databaseChanges: Int { get }
+
   /// Whether a database of this name was dropped while the process ran. Case does not count.
   func hadDatabase(_ name: String) -> Bool
 

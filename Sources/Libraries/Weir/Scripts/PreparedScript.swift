@@ -52,10 +52,14 @@ public struct PreparedScript {
 
   /// Gives the rows of the script for an array of values.
   public func query(values: [any Bindable], named: [String: any Bindable] = [:]) throws -> Rows {
-    guard let value = try execute(values: values, named: named) else {
-      throw WeirError(.type, "the last statement of the script gives no rows")
-    }
-    return try Rows(value)
+    try Rows(result: try execute(values: values, named: named))
+  }
+}
+
+extension Rows {
+  fileprivate init(result: Value?) throws {
+    guard let result else { throw WeirError(.type, "the last statement of the script gives no rows") }
+    try self.init(result)
   }
 }
 
@@ -83,18 +87,25 @@ extension Session {
     PreparedScript(unit: try run { try PreparedUnit(text, name: name, in: context) }, session: self)
   }
 
-  /// Runs a script with its values, and gives the value of its last statement; nil when that has none.
+  /// Runs a script with its values, and gives the value of its last statement; nil when that has none. The session
+  /// keeps the plans of its last texts, so a repeated script is nearly as quick as a prepared one.
   /// - Parameter timeLimit: as for `evaluate`.
   /// - Throws: `WeirError`.
   @discardableResult
   public func execute(_ script: Script, timeLimit: Swift.Duration? = nil) throws -> Value? {
-    try run(timeLimit) { try prepare(script.text).execute(values: script.values, named: script.named) }
+    try run(timeLimit) {
+      var result: Value?
+      try units.withUnit(for: script.text, in: context) { unit in
+        result = try PreparedScript(unit: unit, session: self).execute(values: script.values, named: script.named)
+      }
+      return result
+    }
   }
 
   /// Runs a script with its values, and gives the rows of its last statement: see ``Rows/init(_:)``.
   /// - Throws: `WeirError`.
   public func query(_ script: Script, timeLimit: Swift.Duration? = nil) throws -> Rows {
-    try run(timeLimit) { try prepare(script.text).query(values: script.values, named: script.named) }
+    try Rows(result: try execute(script, timeLimit: timeLimit))
   }
 
   /// Runs a script, and gives its rows as Swift values: see ``Rows/decode(_:)``.

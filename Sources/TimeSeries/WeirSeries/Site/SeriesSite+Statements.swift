@@ -12,6 +12,8 @@ extension SeriesSite: TimeSeriesStatements {
     return InformationSchema.names.contains(small) || isKnown(small) || small != name && isKnown(name)
   }
 
+  package var databaseChanges: Int { databaseChangeCount.load(ordering: .relaxed) }
+
   package func hadDatabase(_ name: String) -> Bool { lock.withLock { droppedNames.contains(name.lowercased()) } }
 
   package func hasTable(_ name: String, in session: SessionContext) -> Bool {

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirLog
 import WeirRuntime
@@ -15,7 +16,10 @@ package final class SeriesSite: @unchecked Sendable {
   unowned let site: Site
   let catalog: FunctionCatalog
   /// In the order of their creation. Other tasks may have claims on them, so only names and options can be read.
-  private(set) var listedDatabases: [SeriesDatabase] = []
+  private(set) var listedDatabases: [SeriesDatabase] = [] {
+    didSet { databaseChangeCount.add(1, ordering: .relaxed) }
+  }
+  let databaseChangeCount: Atomic<Int> = Atomic(0)
   private(set) var droppedNames: Set<String> = []
   /// All databases, when their claims have ended.
   var databases: [SeriesDatabase] {
