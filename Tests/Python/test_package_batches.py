@@ -166,3 +166,13 @@ def test_ctrl_c_in_a_producer(producer, send):
             send(s, "t", producer(interrupted()))
         assert len(s["t"]) == 0
     assert signal.signal(signal.SIGINT, inherited) is signal.default_int_handler
+
+
+def test_append_takes_a_name_in_backquotes(capsys):
+    with weir.connect() as s:
+        s.run("create database d; create table d.`Pump1` (ts timestamp, v bigint)")
+        s.run("create table d.pump1 (ts timestamp, v bigint)")
+        assert s.append("d.`Pump1`", batch(0, 2).select(["ts", "v"])) == 2
+        assert s.append("d.Pump1", batch(0, 1).select(["ts", "v"])) == 1
+        assert capsys.readouterr().err.count("[table-case]") == 1
+        assert [s.run(f"exec count(*) from d.`{name}`") for name in ("Pump1", "pump1")] == [2, 1]

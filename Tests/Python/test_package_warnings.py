@@ -91,6 +91,7 @@ EXAMPLES = [
 # These need a restart, a cluster, a server, a million rows or an editor, and have their tests there.
 ELSEWHERE = "partial-checkpoint repeated-results local-engine unstored-job fewer-columns join-backlog closure-copy"
 ELSEWHERE += " graph-cycle changed-state unfinished-window"
+ELSEWHERE += " null-integer decimal-division table-case"
 
 
 def literal(value):

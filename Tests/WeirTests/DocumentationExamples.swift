@@ -49,6 +49,19 @@ import Weir
     }
   }
 
+  @Test func recordsAndTransactions() throws {
+    let session = Session()
+    struct Reading: Codable, SnakeCaseRecord { var deviceId: Int? }
+    let readings = try session.query("table(1 2 as device_id)", as: Reading.self)
+    #expect(readings.map(\.deviceId) == [1, 2])
+    try session.execute("accounts = table(1 2 as id, 100 100 as balance)")
+    try session.transaction {
+      try session.execute("update accounts set balance = balance - \(10) where id = \(1)")
+      try session.execute("update accounts set balance = balance + \(10) where id = \(2)")
+    }
+    #expect(try session.query("exec balance from accounts", as: Int.self) == [90, 110])
+  }
+
   @Test func fields() throws {
     let session = Session()
     if case .integer(let count) = try session.evaluate("size(1 2 3)")?.decode(Field.self) { print(count) }

@@ -210,4 +210,47 @@ import Weir
     try session.evaluate("update t set x = 0; insert into t values (3)")
     #expect(try rows.decode(Int.self) == [1, 2])
   }
+
+  @Test func keysFindColumnsInSnakeCaseOnRequest() throws {
+    struct Plain: Decodable { var deviceId: Int? }
+    struct Device: Codable, Equatable, SnakeCaseRecord {
+      var deviceId: Int?
+      var homeURLPath: String
+      var line2: Int
+    }
+    let session = Session()
+    let devices = [Device(deviceId: 1, homeURLPath: "a", line2: 2), Device(deviceId: nil, homeURLPath: "b", line2: 3)]
+    try session.execute("t = table(1:0, `line_2`DEVICE_ID`homeUrlPath, [INT, INT, STRING])")
+    try session.append(devices, to: "t")
+    #expect(try session.query("t", as: Device.self) == devices)
+    #expect(try session.query("t").first?.decode(Device.self) == devices[0])
+    #expect(try session.query("t", as: Plain.self).map(\.deviceId) == [nil, nil])
+    #expect(try Rows(encoding: devices).columnNames == ["device_id", "home_url_path", "line2"])
+  }
+
+  @Test func aReplicatedTableTakesRowsThroughItsLeader() throws {
+    struct Row: Encodable { var x: Int }
+    let session = Session(in: try Workspace(messages: { _ in }))
+    try session.execute(
+      """
+      cluster = createSimCluster(3, {streamingHAMode: "raft", streamingRaftGroups: "11:NODE1:NODE2:NODE3",
+        mvccTableRaftGroups: "12:NODE1:NODE2:NODE3"})
+      advanceSimTime(5s)
+      def onLeader(group, script) {
+        leader = exec first(node) from getRaftStatus(group) where role = "leader"
+        return runScriptOnNode(leader, script)
+      }
+      onLeader(11, "haStreamTable(11, table(1:0, `s`x, [STRING, INT]), `ha, 100000)")
+      onLeader(12, "haMvccTable(1:0, table(1:0, `s`x, [STRING, INT]), `versions, 12)")
+      """)
+    for (group, table, rows) in [(11, "ha", "ha"), (12, "versions", "loadHaMvccTable(`versions)")] {
+      try session.append([Row(x: 1), Row(x: 2)], to: table)
+      try session.execute("old = onLeader(\(group), 'getNodeAlias()'); crashDataNode(old); advanceSimTime(5s)")
+      try session.append([Row(x: 3)], to: table)
+      expectError(.unsupported) { try session.transaction { try session.append([Row(x: 4)], to: table) } }
+      #expect(try session.query("onLeader(\(group), \("exec x from " + rows))", as: Int.self) == [1, 2, 3])
+      try session.execute("startDataNode(old); advanceSimTime(5s)")
+    }
+    expectError(.name, "no table") { try session.append([Row(x: 1)], to: "missing") }
+  }
 }

@@ -262,4 +262,14 @@ import Weir
     try await session.execute("share streamTable(1:0, [`y], [INT]) as t")
     #expect(await #expect(throws: WeirError.self) { try await first(1, of: replaced) }?.code == .runtime)
   }
+
+  @Test func aBlockingSessionDoesNotWaitForItsOwnSubscriptionForEver() async throws {
+    let notices = Notices()
+    let session = Session(in: try notices.workspace())
+    try session.execute("share streamTable(1:0, [`x], [INT]) as t")
+    let own = try session.subscribe(to: "t", capacity: 2)
+    for x in 1...20 { try session.append([Tick(x: x)], to: "t") }
+    #expect(notices.take().map { $0.contains("exceeds its capacity") } == [true])
+    #expect(try await first(20, of: own) == Array(1...20))
+  }
 }

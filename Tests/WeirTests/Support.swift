@@ -1,3 +1,4 @@
+import Synchronization
 import Testing
 import Weir
 import WeirHost
@@ -21,4 +22,16 @@ func withHome(_ body: (String) throws -> Void) throws {
     do { try Host.system.disk.removeTree(home) } catch { Issue.record("\(home) stays: \(error)") }
   }
   try body(home)
+}
+
+/// Collects the messages of a workspace.
+final class Notices: Sendable {
+  private let lines: Mutex<[String]> = Mutex([])
+
+  func workspace(configuration: String = "") throws -> Workspace {
+    try Workspace(configuration: configuration) { line in self.lines.withLock { $0.append(line) } }
+  }
+
+  /// Returns the messages since the last call.
+  func take() -> [String] { lines.withLock { exchange(&$0, with: []) } }
 }
