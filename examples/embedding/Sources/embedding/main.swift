@@ -48,4 +48,11 @@ let volume = try session.prepare("exec sum(qty) from trades where sym = ? and pr
 let shares = try volume.query("A", named: ["low": 10.55]).decode(Int.self)
 print("\(found[0].sym): \(found[0].price), A: \(shares)")
 
+// Two changes that take effect together.
+try session.transaction {
+  try session.execute("delete from trades where sym = \(name)")
+  try session.append([Trade(sym: name, price: 9.6, qty: 50)], to: "trades")
+}
+print("corrected: \(try session.query("exec price from trades where sym = \(name)", as: Double.self))")
+
 try await printBars()
