@@ -18,18 +18,20 @@ package final class MetricFailures {
 
   package init() {}
 
-  /// Whether an error comes from the values, so that a second attempt would fail too.
-  package static func isOfValues(_ error: any Error) -> Bool {
-    let error: ScriptError = ScriptError(error, at: .none)
-    return error.cause != .warning && ![.interrupted, .memory, .io].contains(error.kind)
-  }
-
   /// Counts a dropped result.
   /// - Throws: an error that does not come from the values.
   package func note(_ error: any Error, item: Int? = nil) throws {
-    guard Self.isOfValues(error) else { throw error }
+    guard FailureClass(of: error) == .rejected else { throw error }
+    try noteAny(error, item: item)
+  }
+
+  /// Counts a result that a receiver has failed on. An error that stops checkpoints takes the place of the first one.
+  /// - Throws: an interruption.
+  package func noteAny(_ error: any Error, item: Int? = nil) throws {
+    let failure: FailureClass = FailureClass(of: error)
+    guard failure != .stop(.interruption) else { throw error }
     dropped?.append((item, ScriptError(error, at: .none).text))
-    if first == nil { first = ScriptError(error, at: .none) }
+    if first == nil || failure == .stop(.storage) { first = ScriptError(error, at: .none) }
     count += 1
   }
 
@@ -38,7 +40,7 @@ package final class MetricFailures {
   @inline(never)
   package func isolating(_ itemCount: Int, _ compute: (Int?) throws -> Void) throws {
     do { return try compute(nil) } catch {
-      guard itemCount > 1, Self.isOfValues(error) else { return try note(error, item: 0) }
+      guard itemCount > 1, FailureClass(of: error) == .rejected else { return try note(error, item: 0) }
     }
     for index in 0..<itemCount {
       try Interruption.check()

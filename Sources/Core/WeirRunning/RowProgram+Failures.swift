@@ -9,7 +9,7 @@ extension RowProgram {
   ) throws -> (values: [Vector], kept: [Int]?) {
     let batch: PreparedRows
     do { batch = try prepare(columns, rows) } catch {
-      guard failure == nil, MetricFailures.isOfValues(error) else { throw error }
+      guard failure == nil, FailureClass(of: error) == .rejected else { throw error }
       let single: PreparedRows = PreparedRows(groups: rows, slots: emptySlots(after: columns))
       do {
         return (try session.withFrame { try finish(steps[...], of: single, failures, $0) }, single.withoutFailures(nil))

@@ -120,7 +120,7 @@ package final class RowProgram {
         try runIndependent(rows.slots, rows.groups)
         for (index, step) in dependent.enumerated() {
           do { try run(step, rows.slots, rows.groups, frame) } catch {
-            guard let failures, step.isAtomic, MetricFailures.isOfValues(error) else { throw error }
+            guard let failures, step.isAtomic, FailureClass(of: error) == .rejected else { throw error }
             return try finish(dependent[index...], of: rows, failures, frame)
           }
         }

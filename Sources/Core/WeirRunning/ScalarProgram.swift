@@ -193,7 +193,7 @@ package final class ScalarProgram {
   @inline(never)
   private func failure(_ error: any Error, of step: Step) -> ScriptError {
     let placed = ScriptError(error, at: step.whole.span)
-    if step.whole.isStateful, !step.whole.isAtomic || !MetricFailures.isOfValues(placed) {
+    if step.whole.isStateful, !step.whole.isAtomic || FailureClass(of: placed) != .rejected {
       program.failure = placed.text
     }
     return placed

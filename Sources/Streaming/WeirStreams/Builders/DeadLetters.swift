@@ -52,12 +52,6 @@ package final class DeadLetters: Sendable {
     try TableSnapshot(names: columnNames, columns: columnTypes.map { try Vector.empty($0) })
   }
 
-  /// Whether the rows of an error are lost. After an interruption or a full disk, a restart replays them.
-  static func records(_ error: any Error) -> Bool {
-    ScriptError(error, at: .none).kind != .interrupted
-      && !(PipelineOutputs.mayHaveLostResults(error) && PipelineOutputs.member != nil)
-  }
-
   // MARK: Writing
 
   /// Returns the columns of the entries for those rows that no earlier run has recorded.

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -124,7 +125,7 @@ package final class OutputGate: @unchecked Sendable {
 
   /// Records the rows of an append that has failed.
   func reject(_ columns: [Vector], _ error: any Error) throws {
-    guard DeadLetters.records(error),
+    guard FailureClass(of: error).needsDeadLetters,
       let entries = try entries(for: columns, reason: ScriptError(error, at: .none).text)
     else { return }
     try deadLetters?.write(entries)

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -66,8 +67,7 @@ final class PipelineNode: @unchecked Sendable {
 
   /// Notes an error of a call. A member keeps or replays the rows that a table has refused, and loses all others.
   func noteFailedRows(_ failure: ScriptError) {
-    let isKept: Bool = PipelineOutputs.mayHaveLostResults(failure) && isMember.load(ordering: .relaxed)
-    guard failure.kind != .interrupted, !isKept else { return }
+    guard FailureClass(of: failure).losesRows(inPipeline: isMember.load(ordering: .relaxed)) else { return }
     outputs.hasLostRows.store(true, ordering: .relaxed)
   }
 

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirStorage
 import WeirTables
@@ -66,7 +67,7 @@ final class PipelineOutputs: @unchecked Sendable {
       do {
         try outputs.retry(only: target)
         try append()
-      } catch  where isPassing(error, of: target) {
+      } catch  where FailureClass(of: error, writing: target) == .passing {
         // The pipeline's own group refuses rows while its leader changes, which is no failure.
         let lease: (any GroupLease)? = node.hub.monitor.withLock { node.pipeline?.lease }
         let isOwn: Bool = target.cell.table.flatMap { lease?.replicates($0) } == true
@@ -108,18 +109,6 @@ final class PipelineOutputs: @unchecked Sendable {
     }
   }
 
-  /// Whether an error that has ended a call comes from the disk or another writer, so that a replay may succeed.
-  static func mayHaveLostResults(_ error: any Error) -> Bool {
-    [.diskFull, .systemLimit, .deviceFailure, .writeConflict].contains(ErrorCause.of(error))
-  }
-
-  /// Whether the error is one of the disk, of another writer, or of a Raft group without a majority or this leader.
-  private static func isPassing(_ error: any Error, of target: EmbeddedValue) -> Bool {
-    let failure = ScriptError(error, at: .none)
-    return failure.kind == .io || failure.cause == .writeConflict
-      || failure.kind == .value && failure.cause == nil && target.cell.table?.isReplicated == true
-  }
-
   /// Writes the waiting rows in their order. A batch that fails for a lasting reason is reported and skipped.
   /// A graph skips only the rows that have no partition.
   func retry(only target: EmbeddedValue? = nil) throws {
@@ -136,7 +125,7 @@ final class PipelineOutputs: @unchecked Sendable {
         var discarded: [Vector] = []
         do { discarded = try append(refused[start..<end]) } catch {
           let failure = ScriptError(error, at: .none)
-          if Self.isPassing(error, of: first.target) || failure.kind == .interrupted {
+          if [.passing, .stop(.interruption)].contains(FailureClass(of: error, writing: first.target)) {
             isRefused.store(true, ordering: .relaxed)
             throw error
           }

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -109,7 +110,7 @@ extension StreamHub {
     var failure: (any Error)?
     do { try PipelineNode.current.withValue(node, body) } catch {
       failure = error
-      if PipelineOutputs.mayHaveLostResults(error) { noteIncompleteBatch(error, at: node) }
+      if FailureClass(of: error) == .stop(.storage) { noteIncompleteBatch(error, at: node) }
     }
     var checked: Pipeline?
     let run: CheckpointRun? = monitor.withLock {

@@ -41,7 +41,7 @@ final class RejectedRows {
   }
 
   func add(_ columns: [Vector], input: Int, failedBy error: any Error) throws {
-    guard DeadLetters.records(error) else { return }
+    guard FailureClass(of: error).needsDeadLetters else { return }
     let all: [Int] = Array(0..<(columns.first?.count ?? 0))
     try add(columns, at: all, input: input, .failed, ScriptError(error, at: .none).text)
   }
@@ -99,7 +99,7 @@ final class RejectedRows {
 
   /// Records rows that do not fit the input. It changes nothing of this object, and so needs no lock.
   func writeMisfits(_ columns: [Vector], input: Int, _ error: any Error) throws {
-    guard DeadLetters.records(error) else { return }
+    guard FailureClass(of: error).needsDeadLetters else { return }
     let reason: String = ScriptError(error, at: .none).text
     try Self.write(
       [Group(rows: inputs[input].naming(columns), input: input, kind: .failed, reason: reason)], of: engine, to: letters
@@ -114,6 +114,11 @@ final class RejectedRows {
     }
     try letters.write(all.columns)
   }
+}
+
+extension FailureClass {
+  /// Whether the rows that the calling task has failed on are lost without an entry.
+  var needsDeadLetters: Bool { losesRows(inPipeline: PipelineOutputs.member != nil) }
 }
 
 extension TableSnapshot {

@@ -323,7 +323,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     // An engine that passes rows on may have delivered a part of the batch.
     guard !(core is any RoutingCore), lanes.isEmpty else { throw error }
     rejected?.takeBack()
-    guard rows.rowCount > 1, MetricFailures.isOfValues(error),
+    guard rows.rowCount > 1, FailureClass(of: error) == .rejected,
       rejected != nil || pipelineNode.hub.monitor.withLock({ pipelineNode.pipeline?.mayReplay == true })
     else {
       try rejected?.add(rows.columns, input: input, failedBy: error)
@@ -341,14 +341,14 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       row.columns = rows.columns.map { $0.slice(index, 1) }
       try rejected?.write()
       do { try core.take(row, input: input, at: clock, results) } catch {
-        guard let rejected, DeadLetters.records(error) else {
+        let failure: FailureClass = FailureClass(of: error)
+        guard let rejected, failure.needsDeadLetters else {
           try results.failures.note(error)
           continue
         }
         // An error of a device or a service would come again for each later row.
-        let isOfValues: Bool = MetricFailures.isOfValues(error)
-        let count: Int = isOfValues ? 1 : rows.rowCount - index
-        try results.failures.note(isOfValues ? error : KernelError(.runtime, ScriptError(error, at: .none).text))
+        let count: Int = failure == .rejected ? 1 : rows.rowCount - index
+        try results.failures.note(failure == .rejected ? error : KernelError(.runtime, ScriptError(error, at: .none).text))
         rejected.takeBack()
         try rejected.add(rows.columns.map { $0.slice(index, count) }, input: input, failedBy: error)
         if count > 1 { return }

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -279,7 +280,7 @@ extension StreamHub {
     } catch {
       let error = ScriptError(error, at: .none)
       // Such a batch has reached only a part of the pipeline, and would pass in a replay.
-      if PipelineOutputs.mayHaveLostResults(error) || error.kind == .interrupted && subscription.hasDurableSource {
+      if case .stop(let reason) = FailureClass(of: error), reason == .storage || subscription.hasDurableSource {
         noteIncompleteBatch(error, at: node)
       }
       node.noteFailedRows(error)

@@ -9,7 +9,7 @@ struct Branches {
 
   @inline(__always)
   mutating func serve(_ deliver: () throws -> Void) throws {
-    do { try deliver() } catch  where MetricFailures.isOfValues(error) { first = first ?? error }
+    do { try deliver() } catch  where FailureClass(of: error) == .rejected { first = first ?? error }
   }
 
   func throwFirst() throws { if let first { throw first } }

@@ -1,0 +1,53 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The class of an error in a pipeline. It decides what happens to the rows of the call that has failed.
+///
+///     do { try table.append(rows) } catch where FailureClass(of: error, writing: target) == .passing { keep(rows) }
+///     do { try function.call(rows) } catch where FailureClass(of: error) == .rejected { try callForEach(rows) }
+package enum FailureClass: Equatable {
+  /// The values are at fault. The rows are tried singly, and those that fail become dead letters.
+  case rejected
+  /// The call has failed as a whole, as when the service behind a function is down. Its rows become dead letters
+  /// without another call.
+  case undelivered
+  /// Weir's own write has met a fault of the disk, another writer, or a Raft group without a leader. The rows wait,
+  /// and are written later.
+  case passing
+  /// The batch is incomplete. No checkpoint passes it, so that a restart computes it again.
+  case stop(Reason)
+
+  package enum Reason {
+    case interruption
+    /// A function has met a fault of the disk, or another writer.
+    case storage
+  }
+
+  /// - Parameter target: the table, if the error is that of Weir's own write; nil for a computation or a function.
+  @inline(never)
+  package init(of error: any Error, writing target: EmbeddedValue? = nil) {
+    let error: ScriptError = ScriptError(error, at: .none)
+    // A replicated table reports a missing leader without a cause.
+    let lacksLeader: Bool = error.kind == .value && error.cause == nil && target?.cell.table?.isReplicated == true
+    if error.kind == .interrupted {
+      self = .stop(.interruption)
+    } else if [.diskFull, .systemLimit, .deviceFailure, .writeConflict].contains(error.cause) {
+      self = target == nil ? .stop(.storage) : .passing
+    } else if error.kind == .io || lacksLeader {
+      self = target == nil ? .undelivered : .passing
+    } else {
+      self = error.kind == .memory || error.cause == .warning ? .undelivered : .rejected
+    }
+  }
+
+  /// Whether the rows of the call will not come again, and so need dead letters.
+  /// - Parameter inPipeline: whether the call belongs to a pipeline with checkpoints.
+  package func losesRows(inPipeline: Bool) -> Bool {
+    switch self {
+    case .rejected, .undelivered: true
+    case .passing, .stop(.interruption): false
+    case .stop(.storage): !inPipeline
+    }
+  }
+}
