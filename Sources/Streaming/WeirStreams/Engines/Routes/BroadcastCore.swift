@@ -26,6 +26,6 @@ final class BroadcastCore: RoutingCore {
     for output in outputs {
       try branches.serve { try output.write(all, of: self, rowCount: rows.rowCount, since: 0, clock) }
     }
-    try branches.throwFirst()
+    try branches.throwFailure()
   }
 }

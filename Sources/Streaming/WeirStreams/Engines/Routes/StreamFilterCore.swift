@@ -59,14 +59,17 @@ final class StreamFilterCore: RoutingCore {
   }
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
-    let wanted = try rules.map { try self.rows(for: $0, of: rows, results) }
-    guard schemas.isEmpty else { return try giveInOrder(wanted, rows, clock) }
     var branches = Branches()
-    for (rule, wanted) in zip(rules, wanted) where !wanted.isEmpty {
+    var wanted = [[Int]](repeating: [], count: rules.count)
+    for (index, rule) in rules.enumerated() {
+      try branches.serve { wanted[index] = try self.rows(for: rule, of: rows, results) }
+    }
+    if !schemas.isEmpty { try giveInOrder(wanted, rows, clock, &branches) }
+    for (rule, wanted) in zip(rules, wanted) where schemas.isEmpty && !wanted.isEmpty {
       let columns = wanted.count == rows.rowCount ? rows.columns : try rows.columns.map { try $0.gather(wanted) }
       try branches.serve { try give(columns, to: rule, clock) }
     }
-    try branches.throwFirst()
+    try branches.throwFailure()
   }
 
   private func rows(for rule: Rule, of rows: TableSnapshot, _ results: EngineResults) throws -> [Int] {
@@ -100,7 +103,9 @@ final class StreamFilterCore: RoutingCore {
   }
 
   /// Gives rows that follow each other and go to one receiver together.
-  private func giveInOrder(_ wanted: [[Int]], _ rows: TableSnapshot, _ clock: any Clock) throws {
+  private func giveInOrder(
+    _ wanted: [[Int]], _ rows: TableSnapshot, _ clock: any Clock, _ branches: inout Branches
+  ) throws {
     guard let blobs = rows.columns[2] as? StringVector else { return }
     let decoded: [RowBytes.Decoded?] = try zip(rules, wanted).map { rule, rows in
       guard case .table(let key) = rule.condition, let schema = schemas[key], !rows.isEmpty else { return nil }
@@ -116,12 +121,14 @@ final class StreamFilterCore: RoutingCore {
       }
       return first?.rule
     }
-    var branches = Branches()
     while let rule = nextRule() {
       let start: Int = given[rule]
       repeat { given[rule] += 1 } while nextRule() == rule
       guard let rows = decoded[rule] else { continue }
-      if let failure = rows.failure, given[rule] > rows.count { throw failure }
+      if let failure = rows.failure, given[rule] > rows.count {
+        try branches.note(failure)
+        continue
+      }
       try Interruption.check(atRow: start)
       let count: Int = given[rule] - start
       try branches.serve {
@@ -132,7 +139,6 @@ final class StreamFilterCore: RoutingCore {
         try give(rows.columns.map { $0.slice(start, count) }, to: rules[rule], clock)
       }
     }
-    try branches.throwFirst()
   }
 
   private func give(_ columns: [Vector], to rule: Rule, _ clock: any Clock) throws {

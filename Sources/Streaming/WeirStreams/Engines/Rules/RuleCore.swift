@@ -91,7 +91,9 @@ final class RuleCore: SavedCore {
       let one = EngineResults()
       try one.add(columns.map { $0.slice(row, 1) })
       // An error must not refuse the batch, whose earlier rows the callback has seen.
-      do { try callback.write(one, of: self, rowCount: 1, since: 0, clock) } catch { try results.failures.note(error) }
+      do { try callback.write(one, of: self, rowCount: 1, since: 0, clock) } catch {
+        try results.failures.noteAny(error)
+      }
     }
   }
 
