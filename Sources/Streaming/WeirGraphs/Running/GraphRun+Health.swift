@@ -16,6 +16,9 @@ extension GraphRun {
     return all
   }
 
+  /// A part whose results or entries wait for a table.
+  var blockedPart: String? { partHealths.first(where: \.health.isBlocked)?.name }
+
   /// `ok`, or a list of findings that begin with `lost rows` or `blocked writes`.
   var health: String {
     let parts: [(name: String, health: PartHealth)] = partHealths
@@ -33,6 +36,11 @@ extension GraphRun {
     for part in hub?.retries.waitingParts ?? [] where part.kind == .table && tables.contains(part.name) {
       let finding: String = "blocked writes: rows wait in \(part.name)"
       if !findings.contains(finding) { findings.append(finding) }
+    }
+    if let slow = parts.first(where: \.health.isSlow) {
+      findings.append("blocked writes: a call of \(slow.name) has run for over \(PartHealth.slowSeconds) seconds")
+    } else if let waiting = parts.first(where: \.health.isBehindSlowCall) {
+      findings.append("blocked writes: \(waiting.name) waits for a slow call outside this graph")
     }
     if let owner, owner.waitingWriteCount.load(ordering: .relaxed) > 0 {
       findings.append("blocked writes: rows wait for the leader of a raft group")

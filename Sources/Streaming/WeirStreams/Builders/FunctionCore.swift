@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -44,6 +45,8 @@ final class FunctionCore: EngineCore, SavedStates {
   let metricCount: Int = 0
   let groupCount: Int = 0
   let function: any BatchFunction
+  /// The monotonic time at which the running call has begun; `Int64.max` between calls.
+  let busySince: Atomic<Int64> = Atomic(.max)
 
   init(_ function: any BatchFunction, _ resultColumns: [Vector]) {
     self.function = function
@@ -51,6 +54,8 @@ final class FunctionCore: EngineCore, SavedStates {
   }
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
+    busySince.store(clock.monotonicNanoseconds(), ordering: .relaxed)
+    defer { busySince.store(.max, ordering: .relaxed) }
     try results.add(try function.results(for: rows))
   }
 

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirRuntime
 import WeirTables
 
@@ -10,12 +11,24 @@ package struct PartHealth {
   package var isBlocked: Bool = false
   /// Whether results are missing that a restart computes again. No checkpoint is taken until then.
   package var needsRestart: Bool = false
+  /// Whether one call has been running for `slowSeconds`.
+  package var isSlow: Bool = false
+  /// Whether its rows wait for a thread that such a call of another part occupies.
+  package var isBehindSlowCall: Bool = false
+
+  package static let slowSeconds: Int64 = 10
+
+  fileprivate static func isSlow(since start: Int64?, at now: Int64) -> Bool {
+    start ?? .max <= now - slowSeconds * 1_000_000_000
+  }
 
   /// - Precondition: called under the monitor.
   fileprivate init(of node: PipelineNode) {
     hasLostRows = node.outputs.hasLostRows.load(ordering: .relaxed)
     isBlocked = node.outputs.isRefused.load(ordering: .relaxed) || node.lane?.isBlocked == true
     needsRestart = node.loss != nil
+    let lanes: [DispatchLane] = node.lane.map { [$0] } ?? node.engine?.lanes ?? []
+    isSlow = lanes.contains { Self.isSlow(since: $0.busySince, at: node.hub.now) }
   }
 }
 
@@ -25,6 +38,11 @@ extension StreamHub {
     guard let engine = value.cell.engine else { return nil }
     var health: PartHealth = monitor.withLock { PartHealth(of: engine.pipelineNode) }
     health.lateRowCount = engine.lateRowCount.load(ordering: .relaxed)
+    let time: Int64 = engine.clock.monotonicNanoseconds()
+    let callStart: Int64? = (engine.core as? FunctionCore)?.busySince.load(ordering: .relaxed)
+    if PartHealth.isSlow(since: callStart, at: time) { health.isSlow = true }
+    // One thread wakes all engines.
+    health.isBehindSlowCall = PartHealth.isSlow(since: engine.wakeTime, at: time)
     return health
   }
 
@@ -34,6 +52,11 @@ extension StreamHub {
       var health: PartHealth = PartHealth(of: subscription.pipelineNode)
       if subscription.sourceFailure != nil { health.needsRestart = true }
       if subscription.counts.hasLostHistory { health.hasLostRows = true }
+      health.isSlow = PartHealth.isSlow(since: subscription.server?.busySince, at: now)
+      let servers: [StreamWorker] = schedule.isPooled(subscription) ? workers : [subscription.worker]
+      health.isBehindSlowCall =
+        !subscription.isBusy && (subscription.queueDepth() > 0 || subscription.hasHistory)
+        && servers.allSatisfy { PartHealth.isSlow(since: $0.busySince, at: now) }
       return health
     }
   }
