@@ -228,3 +228,68 @@ def test_a_replicated_output_drops_a_replay_longer_than_its_cache() -> None:
         on_node(f"{graph}\nappendOrcaStreamTable(`ticks, table([120001] as id)); 0")
         assert on_node("getPersistenceMeta(orca_table.counts).totalSize") == 120001
         assert on_node("exec last(n) from orca_table.counts") == 120001
+
+
+def outage_graph(map_count: int) -> str:
+    """A step that depends on a service, before a count. A second branch calls that service in its sink."""
+    return f"""def call(rows) {{
+      fault = objByName(`service).fault[0]
+      if (size(rows) > 0 && fault == "network") loadText("gone.csv")
+      if (fault == "values" && any(rows.id % 3 == 0)) throw "unknown"
+      return rows
+    }}
+    g = createStreamGraph("g").setDeadLetterTable("failed")
+    ticks = g.source(`ticks, [`id], [INT], asyncWrite=false).map(t -> select id from t)
+    out = ticks.sink(call)
+    out = ticks.reactiveStateEngine(<[id, cumcount(id) as n]>).keyedSink(`whole, `id, cacheSize={CACHE})
+    out = ticks{".map(t -> t)" * map_count}.map(call).reactiveStateEngine(<[id, cumcount(id) as n]>)
+      .keyedSink(`counts, `id, cacheSize={CACHE})
+    g.submit({{"enable": true}})"""
+
+
+@pytest.mark.optimised(except_every=8)
+@pytest.mark.parametrize("seed", seeds(12))
+def test_failed_rows_come_back_once(seed: int) -> None:
+    """Outages, kills, changes and both forms of `resendOrcaFailedRows` come in any order. Each row counts once."""
+    chance = random.Random(f"outages {seed}")
+    row_count, map_count, fault = 0, 0, "none"
+    with Process() as weir:
+
+        def begin() -> None:
+            run(weir, f'share table(["{fault}"] as fault) as service\n{outage_graph(map_count)}')
+
+        def feed(count: int) -> int:
+            run(weir, f"appendOrcaStreamTable(`ticks, table({row_count} + til({count}) as id)); flushStreaming()")
+            return row_count + count
+
+        begin()
+        for _ in range(12):
+            fault = chance.choice(["none", "network", "values"])
+            run(weir, f'update service set fault = "{fault}"')
+            if chance.random() < 0.7:
+                row_count = feed(chance.choice([1, 5, 40] if fault == "values" else [1, 5, 2 * CACHE]))
+            event = chance.choice(["owed", "selection", "checkpoint", "kill", "kill in a call", "change", "exit"])
+            if event == "owed":
+                run(weir, 'counts = resendOrcaFailedRows("g")')
+            elif event == "selection":
+                (answer,) = weir.run(
+                    'resendOrcaFailedRows("g", select * from orca_table.failed where rowNo(row) % 2 == 0)'
+                )
+                assert not answer.error or fault != "none", answer.error
+            elif event == "checkpoint":
+                run(weir, 'takeOrcaCheckpoint("g")')
+            else:
+                if event == "kill in a call":
+                    weir.kill_during('resendOrcaFailedRows("g")', chance.random() * 0.1)
+                weir.restart(kill=event != "exit")
+                map_count += event == "change"
+                fault = chance.choice(["none", fault])
+                begin()
+        run(weir, 'flushStreaming(); update service set fault = "none"; counts = resendOrcaFailedRows("g")')
+        story = "\n".join(line[:200] for text in weir.script for line in text.splitlines())
+        assert run(weir, "[counts.late, counts.skipped, counts.failed]") == [0, 0, 0], story
+        assert run(weir, 'resendOrcaFailedRows("g").taken') == 0, story
+        row_count = feed(1)
+        for table in ["orca_table.whole", "orca_table.counts"]:
+            assert run(weir, f"exec last(n) from {table}") == row_count, story
+            assert run(weir, f"getPersistenceMeta({table}).totalSize") == row_count, story

@@ -92,6 +92,7 @@ EXAMPLES = [
 ELSEWHERE = "partial-checkpoint repeated-results local-engine unstored-job fewer-columns join-backlog closure-copy"
 ELSEWHERE += " graph-cycle changed-state unfinished-window"
 ELSEWHERE += " null-integer decimal-division table-case"
+ELSEWHERE += " taken-entries owed-entries missing-member"
 
 
 def literal(value):

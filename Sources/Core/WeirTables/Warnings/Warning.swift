@@ -78,4 +78,7 @@ package enum Warning: String, CaseIterable, Sendable {
   case decimalDivision = "decimal-division"
   case nullInteger = "null-integer"
   case tableCase = "table-case"
+  case takenEntries = "taken-entries"
+  case owedEntries = "owed-entries"
+  case missingMember = "missing-member"
 }

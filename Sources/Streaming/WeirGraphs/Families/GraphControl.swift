@@ -46,16 +46,16 @@ extension GraphCatalog {
       }
       return .long(generation ?? 0)
     },
-    Builtin("resendOrcaFailedRows(name, entries)") { call in
-      try change(call) { [entries = try call.table(1).snapshotForQuery()] _, entry, session in
-        let run: GraphRun = try entry.running()
-        let failure: (any Error)? = try run.resend(entries, of: entry.name, in: session)
-        // No source has these rows, so no replay would bring them back.
-        _ = try run.takeCheckpoint(try StreamHub.of(session), session.host.clock)
-        guard var error = failure.map({ ScriptError($0, at: .none) }) else { return }
-        error.hint = "all entries were sent, and the rows that have failed again have new entries"
-        throw error
+    Builtin("resendOrcaFailedRows(name, [entries])") { call in
+      let selection: TableSnapshot? = call.count > 1 ? try call.table(1).snapshotForQuery() : nil
+      var counts: DictionaryObject?
+      _ = try change(call) { [span = call.span] _, entry, session in
+        let resending: Resending = try Resending(try entry.running(), of: entry.name, in: session)
+        guard let selection else { return counts = try resending.sendOwedRows() }
+        try resending.send(selection) { try session.warn($0, at: span, $1, hint: $2) }
       }
+      guard let counts else { return .missing }
+      return .dictionary(counts)
     },
     Builtin("setOrcaCheckpointConfig(name, configMap)") { call in
       try change(call) { [values = EmbeddedValue(call[1].copy())] board, known, session in
@@ -129,7 +129,7 @@ extension GraphCatalog {
     let session: SessionContext = call.session
     let withTables: Bool = try call.bool(1, default: false)
     let board: GraphBoard = try GraphBoard.of(session)
-    try board.changing(in: session) { try board.drop(name, withTables: withTables, in: session) }
+    try board.changing([name], in: session) { try board.drop(name, withTables: withTables, in: session) }
     return .missing
   }
 
@@ -141,7 +141,7 @@ extension GraphCatalog {
     let session: SessionContext = call.session
     let name: String = try call.fullName(0, .graph)
     let board: GraphBoard = try GraphBoard.of(session)
-    try board.changing(in: session) { try body(board, try board.entry(name, for: session), session) }
+    try board.changing([name], in: session) { try body(board, try board.entry(name, for: session), session) }
     return .missing
   }
 

@@ -185,7 +185,7 @@ enum GraphMethods {
     let name: String = try call.graph().definition.name
     var change: GraphStep = try step(method, call, from: 1)
     let board: GraphBoard = try GraphBoard.of(session)
-    try board.changing(in: session) {
+    try board.changing([name], in: session) {
       var entry: GraphEntry = try board.entry(name, for: session)
       let definition: GraphDefinition = entry.record.definition
       let run: GraphRun = try entry.running()

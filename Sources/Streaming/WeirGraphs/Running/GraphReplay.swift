@@ -23,7 +23,7 @@ final class GraphReplay: Sendable {
 
   private struct State {
     /// For a keyed output, the offsets of its first row in memory and of its next row. For the dead-letter table, the
-    /// offset of its next entry, and then those that were still expected.
+    /// offset of its next entry, and then those that were still expected. Its ledger has a mark of its own.
     var marks: [String: [Int]] = [:]
     var gates: [OutputGate] = []
     var letters: (name: String, log: DeadLetters)?
@@ -32,7 +32,26 @@ final class GraphReplay: Sendable {
     /// The outputs whose keys were read.
     var recalled: Set<String> = []
     var hub: StreamHub?
+    /// For a keyed output, the first offset and the end of the rows that each crash has left after a checkpoint. They
+    /// may be results of rows that are owed now, because the replay has failed on them, or a call was sending them.
+    var leftovers: [String: [Int]] = [:]
+    /// Whether the gates have the keys of these rows.
+    var isResending: Bool = false
+
+    func isFirstBacklogHandled(_ hub: StreamHub) -> Bool {
+      backlogs.first.map { hub.nextOffset(ofTable: $0.table, action: $0.action) ?? -1 >= $0.end } ?? false
+    }
+
+    mutating func removeFirstBacklog() {
+      backlogs.removeFirst()
+      // The steps before the next subscription have now repeated all their rows.
+      if let end = backlogs.first?.buffer?.endOffset { backlogs[0].end = end }
+    }
   }
+
+  /// No table has a name with a space.
+  private static let leftoverMark: String = "leftovers of "
+  private static let ledgerMark: String = "weirled1 of "
 
   private let state: Mutex<State> = Mutex(State())
   private let hasLostKeys: Atomic<Bool> = Atomic(false)
@@ -53,8 +72,10 @@ final class GraphReplay: Sendable {
       if let output = backlog.straightOutput { straightCounts[output, default: 0] += backlog.rowCount }
     }
     var recalled: Set<String> = []
+    var leftovers: [String: [Int]] = [:]
     for gate in run.gates {
       guard let table = gate.keyedTable else { continue }
+      leftovers[gate.name] = marks[Self.leftoverMark + gate.name]
       let end: Int = table.endOffset
       var first: Int?
       if let mark = marks[gate.name], mark.count == 2 {
@@ -68,30 +89,72 @@ final class GraphReplay: Sendable {
         if count == 0, !sharedOutputs.contains(gate.name) { first = nil }
       }
       guard let first, first < end else { continue }
-      let isComplete: Bool = try gate.recall(from: first, in: session)
+      let isComplete: Bool = try gate.recall(first..<end, in: session)
       if !isComplete, marks[gate.name] != nil { hasLostKeys.store(true, ordering: .relaxed) }
       marks[gate.name] = [first, -1]
       recalled.insert(gate.name)
+      var bounds: [Int] = leftovers[gate.name] ?? []
+      if bounds.last ?? -1 >= first { bounds.removeLast() } else { bounds.append(first) }
+      if run.deadLetters != nil { leftovers[gate.name] = bounds + [end] }
     }
-    if let letters = run.deadLetters, hasBacklog || rereads || marks[letters.name] != nil {
-      let mark: [Int] = marks[letters.name] ?? []
-      try letters.log.expect(
-        from: mark.first ?? 0, and: Array(mark.dropFirst()),
-        limits: straightCounts.filter { !sharedOutputs.contains($0.key) }, firstHeld: firstHeld, in: session)
+    let readsRows: Bool = rereads || backlogs.contains { $0.rowCount > 0 }
+    if let letters = run.deadLetters, readsRows || marks[letters.name] != nil {
+      var replay: DeadLetters.Replay = DeadLetters.Replay()
+      replay.mark = marks[letters.name] ?? []
+      replay.firstCurrent = firstHeld
+      replay.isComplete = !resumes
+      for backlog in backlogs {
+        let oldest: Int = try session.shared.value(backlog.table)?.table.map(StreamHub.firstAvailableOffset) ?? 0
+        if oldest > 0 || backlog.rowCount < backlog.end { replay.isComplete = false }
+        if oldest > 0, backlog.end - backlog.rowCount <= oldest { replay.mayHaveGap = true }
+      }
+      replay.straightOutputs = Set(straightCounts.keys)
+      replay.limits = straightCounts.filter { !sharedOutputs.contains($0.key) }
+      try letters.log.expect(replay, in: session)
     }
     let next: State = State(
       marks: marks, gates: run.gates, letters: run.deadLetters, backlogs: backlogs, recalled: recalled,
-      hub: try StreamHub.of(session))
+      hub: try StreamHub.of(session), leftovers: leftovers)
     state.withLock { $0 = next }
+  }
+
+  /// The ledger in the restored checkpoint.
+  func savedLedger(of table: String) -> DeadLetterLedger? {
+    state.withLock { $0.marks[Self.ledgerMark + table] }.flatMap(DeadLetterLedger.init(numbers:))
+  }
+
+  /// Runs a call of `resendOrcaFailedRows`, while the keyed outputs drop the results that they had before a crash.
+  /// - Parameter body: returns whether no row is owed any more.
+  func resending(in session: SessionContext, _ body: () throws -> Bool) throws {
+    let own: State = state.withLock { shared in
+      shared.isResending = true
+      return shared
+    }
+    defer { state.withLock { $0.isResending = false } }
+    for gate in own.gates {
+      let bounds: [Int] = own.leftovers[gate.name] ?? []
+      for index in stride(from: 1, to: bounds.count, by: 2) where bounds[index - 1] < bounds[index] {
+        _ = try gate.recall(bounds[index - 1]..<bounds[index], in: session)
+      }
+    }
+    if try body(), own.backlogs.isEmpty { state.withLock { $0.leftovers = [:] } }
+  }
+
+  /// Ends the replay of a run without checkpoints, if its subscriptions have caught up.
+  /// - Parameter lanes: waits for the rows on their way to the next buffer, and returns whether they have arrived.
+  /// - Returns: whether the replay has ended.
+  func advance(awaiting lanes: () throws -> Bool) throws -> Bool {
+    var own: State = state.withLock { $0 }
+    while let hub = own.hub, own.isFirstBacklogHandled(hub), try lanes() { own.removeFirstBacklog() }
+    state.withLock { [backlogs = own.backlogs] in $0.backlogs = backlogs }
+    if own.backlogs.isEmpty { own.letters?.log.endReplay() }
+    return own.backlogs.isEmpty
   }
 
   /// The names of the tables, and then the mark of each. Called while the pipeline is at rest.
   func encode() throws -> [Vector] {
-    var own: State = state.withLock { $0 }
-    if let hub = own.hub {
-      Self.advance(&own, hub)
-      state.withLock { [own] in $0 = own }
-    }
+    if let hub = state.withLock({ $0.hub }) { advanceMarks(hub) }
+    let own: State = state.withLock { $0 }
     let names: [String] = own.marks.keys.sorted()
     var columns: [Vector] = [try StringVector(names)]
     for offsets in names.compactMap({ own.marks[$0] }) {
@@ -111,29 +174,35 @@ final class GraphReplay: Sendable {
     state.withLock { [marks] in $0.marks = marks }
   }
 
-  private static func advance(_ state: inout State, _ hub: StreamHub) {
-    while let first = state.backlogs.first,
-      hub.nextOffset(ofTable: first.table, action: first.action) ?? -1 >= first.end
-    {
-      state.backlogs.removeFirst()
-      // The steps before the next subscription have now repeated all their rows.
-      if let end = state.backlogs.first?.buffer?.endOffset { state.backlogs[0].end = end }
+  private func advanceMarks(_ hub: StreamHub) {
+    var own: State = state.withLock { $0 }
+    while own.isFirstBacklogHandled(hub) { own.removeFirstBacklog() }
+    var owesRows: Bool = true
+    if own.backlogs.isEmpty, let letters = own.letters?.log {
+      letters.endReplay()
+      owesRows = letters.ledger.firstOpen < letters.offsets.upperBound
     }
-    if state.backlogs.isEmpty {
-      for gate in state.gates { gate.endReplay() }
-      state.letters?.log.endReplay()
-      state.recalled = []
+    own = state.withLock { [backlogs = own.backlogs] shared in
+      shared.backlogs = backlogs
+      if !owesRows { shared.leftovers = [:] }
+      if backlogs.isEmpty, !shared.isResending {
+        for gate in shared.gates { gate.endReplay() }
+        shared.recalled = []
+      }
+      return shared
     }
-    let kept: [String: [Int]] = state.marks
-    state.marks = [:]
-    for gate in state.gates {
+    var marks: [String: [Int]] = [:]
+    for (name, bounds) in own.leftovers { marks[Self.leftoverMark + name] = bounds }
+    for gate in own.gates {
       guard let table = gate.keyedTable else { continue }
       let rows: TableSnapshot = table.snapshot
       let present: [Int] = [rows.firstOffset, rows.firstOffset + rows.rowCount]
-      state.marks[gate.name] = state.recalled.contains(gate.name) ? kept[gate.name] : present
+      marks[gate.name] = own.recalled.contains(gate.name) ? own.marks[gate.name] : present
     }
-    if let letters = state.letters, let end = letters.log.table.cell.table?.endOffset {
-      state.marks[letters.name] = [end] + letters.log.expectedOffsets.sorted()
+    if let letters = own.letters, let end = letters.log.table.cell.table?.endOffset {
+      marks[letters.name] = [end] + letters.log.expectedOffsets.sorted()
+      marks[Self.ledgerMark + letters.name] = letters.log.ledger.numbers
     }
+    state.withLock { [marks] in $0.marks = marks }
   }
 }

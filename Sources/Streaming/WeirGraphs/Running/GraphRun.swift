@@ -31,6 +31,8 @@ final class GraphRun: @unchecked Sendable {
   let replay: GraphReplay = GraphReplay()
   /// Nil for a graph without a dead-letter table.
   var deadLetters: (name: String, log: DeadLetters)?
+  /// Nil without that table.
+  var ledgerFile: LedgerFile?
   var gates: [OutputGate] { owner?.gates ?? [] }
   /// Stops the functions of the graph.
   let cancellation: Cancellation = Cancellation(isLasting: true)
@@ -49,7 +51,7 @@ final class GraphRun: @unchecked Sendable {
   /// The engine of `SavedVariables`; nil for a run without checkpoints.
   var anchor: Engine?
   private(set) var checkpointTimer: GraphTimer?
-  /// Takes checkpoints until one ends the replay. Before that, a new row may be taken for an equal one that has failed.
+  /// Ends the replay of the dead-letter table. Before that, a new row may be taken for an equal one that has failed.
   private var replayTimer: GraphTimer?
   private let history: Mutex<[Checkpoint]> = Mutex([])
   /// The hub of its subscriptions; nil before they exist.
@@ -103,20 +105,20 @@ final class GraphRun: @unchecked Sendable {
 
   func startTimers(of graph: String, _ settings: GraphSettings, in session: SessionContext) throws {
     for timer in timers.values { try timer.start(at: session.site) }
-    guard anchor != nil, let pause = settings.checkpointPause else { return }
     let hub: StreamHub = try StreamHub.of(session)
     let clock: any Clock = session.host.clock
-    checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [weak self] in
-      // The hub and the history report a failure.
-      _ = try? self?.takeCheckpoint(hub, clock)
+    if anchor != nil, let pause = settings.checkpointPause {
+      checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [weak self] in
+        // The hub and the history report a failure.
+        _ = try? self?.takeCheckpoint(hub, clock)
+      }
+      try checkpointTimer?.start(at: session.site)
     }
-    try checkpointTimer?.start(at: session.site)
-    guard let letters = deadLetters?.log, !letters.expectedOffsets.isEmpty else { return }
+    guard let letters = deadLetters?.log, letters.expectsEntries else { return }
     replayTimer = GraphTimer(graph, every: Self.pauseInReplayMilliseconds, cancellation: Cancellation()) {
       [weak self] in
-      if (try? self?.takeCheckpoint(hub, clock)) == nil || letters.expectedOffsets.isEmpty {
-        self?.replayTimer?.pause()
-      }
+      // The next checkpoint, or the end of the run, makes up for a failure.
+      if (try? self?.advanceReplay(hub, clock)) == nil || !letters.expectsEntries { self?.replayTimer?.pause() }
     }
     try replayTimer?.start(at: session.site)
   }
@@ -180,6 +182,8 @@ final class GraphRun: @unchecked Sendable {
     }
     for merger in mergers.reversed() { try merger.drain() }
     try hub.drop(engines.map(\.value), from: EngineBoard.of(session))
+    // This has to see the rows that still wait, which the next line discards.
+    saveLastLedger(session.notify)
     if let owner { try hub.endWaitingRows(of: owner) }
     for merger in mergers { merger.close() }
     for writer in writers { try writer.close() }

@@ -46,14 +46,15 @@ final class GraphWiring {
     self.session = session
   }
 
-  private static func prefix(of definition: GraphDefinition) -> String {
-    let words: [Substring] = definition.name.split(separator: ".")
+  /// The beginning of the names of a graph's engines and subscriptions.
+  static func prefix(ofGraph name: String) -> String {
+    let words: [Substring] = name.split(separator: ".")
     return (words.dropLast(2) + words.suffix(1)).joined(separator: "_")
   }
 
   /// Whether a start of a graph may give one of its engines this name.
   static func mayName(engine: String, in definition: GraphDefinition) -> Bool {
-    let start: String = (prefix(of: definition) + "_").asEngineName
+    let start: String = (prefix(ofGraph: definition.name) + "_").asEngineName
     guard engine.hasPrefix(start) else { return false }
     return (definition.steps.map(ownName) + ["variables"]).contains { own in
       let stem: String = (start + own).asEngineName
@@ -72,12 +73,12 @@ final class GraphWiring {
   /// The name of an engine or a subscription of a step.
   static func name(of step: GraphStep, in definition: GraphDefinition, copy: Int?, _ suffix: String = "") -> String {
     let own: String = ownName(of: step) + (copy.map { "_\($0)" } ?? "")
-    return "\(prefix(of: definition))_\(own)\(suffix)".asEngineName
+    return "\(prefix(ofGraph: definition.name))_\(own)\(suffix)".asEngineName
   }
 
   /// The name of the engine that saves the shared variables.
   static func anchorName(of definition: GraphDefinition) -> String {
-    (prefix(of: definition) + "_variables").asEngineName
+    (prefix(ofGraph: definition.name) + "_variables").asEngineName
   }
 
   // MARK: Tables
@@ -459,10 +460,10 @@ final class GraphWiring {
     guard !run.gates.isEmpty || run.deadLetters != nil else { return }
     let destinations: [String] = try plan.layout().destinations.compactMap(\.self)
     var backlogs: [GraphReplay.Backlog] = []
-    for (subscription, (_, handler)) in zip(run.subscriptions, handlers) {
+    for (subscription, (route, handler)) in zip(run.subscriptions, handlers) {
       let table: Table? = session.shared.value(subscription.table)?.table
       let end: Int = table?.endOffset ?? 0
-      let stored: Int? = resumes ? try subscription.storedOffset(in: session) : nil
+      let stored: Int? = resumes || route.sourceOffset == -2 ? try subscription.storedOffset(in: session) : nil
       let next: Int = stored.map { $0 + 1 } ?? max(subscription.firstOffset, 0)
       backlogs.append(
         GraphReplay.Backlog(

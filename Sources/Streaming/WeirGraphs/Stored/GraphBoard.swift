@@ -27,14 +27,19 @@ struct GraphEntry: @unchecked Sendable {
 
 /// The stream graphs of a site. Each has a file, but only a server starts graphs by itself: those of its clients.
 final class GraphBoard: SiteService, Sendable {
-  /// Held while a graph is started, stopped or changed.
+  private let claims: GraphClaims = GraphClaims()
+  /// Held while a graph takes the names of its engines and tables, and while a table is dropped. No function of a graph
+  /// runs under it.
   private let lock: RecursiveLock = RecursiveLock()
+  /// The graphs whose start is under way, with their new definitions.
+  private let starting: Mutex<[String: GraphEntry]> = Mutex([:])
   private let entries: Mutex<[String: GraphEntry]> = Mutex([:])
   /// The errors of the files that cannot be read, by the names of their graphs; nil before the folder is read.
   private let damage: Mutex<[String: String]?> = Mutex(nil)
   private let isInCluster: Bool
   private let replicaWriters: ReplicaWriters?
   private let alias: String
+  private let notify: @Sendable (String) -> Void
   /// Stops the starts that the scheduler of retries has begun.
   private let ending: Cancellation = Cancellation()
 
@@ -42,6 +47,7 @@ final class GraphBoard: SiteService, Sendable {
     isInCluster = site.network != nil
     replicaWriters = (site.network as? any PublishingNetwork)?.replicaWriters
     alias = site.alias
+    notify = site.settings.notify
     site.users.observe { [weak self, weak site] in
       guard let self, let site else { return }
       for entry in self.all where entry.record.owner.isDeleted(at: site) { entry.run?.disown() }
@@ -71,6 +77,11 @@ final class GraphBoard: SiteService, Sendable {
 
   /// In alphabetical order.
   var all: [GraphEntry] { entries.withLock { Array($0.values) }.sorted { $0.name < $1.name } }
+  /// The graphs that are starting, and then the others that are not destroyed.
+  private var present: [GraphEntry] {
+    let own: [String: GraphEntry] = starting.withLock { $0 }
+    return own.values + all.filter { !$0.isDestroyed }
+  }
   var unreadable: [String: String] { damage.withLock { $0 ?? [:] } }
 
   private func put(_ entry: GraphEntry) {
@@ -94,15 +105,17 @@ final class GraphBoard: SiteService, Sendable {
     return entry
   }
 
-  /// Runs a change as the only one.
-  func changing(in session: SessionContext, _ body: () throws -> Void) throws {
+  /// Runs a change as the only one of these graphs.
+  func changing(_ names: [String], in session: SessionContext, _ body: () throws -> Void) throws {
     guard !StreamHub.isInsidePipeline, GraphVariables.current.value == nil else {
       throw KernelError(
         .value, "a handler, or a function of a stream graph, cannot change stream graphs", hint: "use `submitJob`")
     }
     try GraphFolder.prepareWriting(at: session.site)
-    try lock.withLock(body)
+    try controlling(names, body)
   }
+
+  func controlling(_ names: [String], _ body: () throws -> Void) throws { try claims.holding(names, body) }
 
   /// Writes the record of an entry, and then shows the entry.
   func save(_ entry: GraphEntry, at site: Site) throws {
@@ -118,7 +131,7 @@ final class GraphBoard: SiteService, Sendable {
     let origin: WarningOrigin = WarningOrigin(call)
     var definition: GraphDefinition = given
     try definition.captureVariables(of: session)
-    try changing(in: session) {
+    try changing([given.name], in: session) {
       let former: GraphEntry? = entries.withLock { $0[given.name] }
       if former?.isDestroyed == false || unreadable[given.name] != nil { _ = try entry(given.name, for: session) }
       if former?.isDestroyed != false { try session.requireCatalog(of: given.name) }
@@ -166,11 +179,15 @@ final class GraphBoard: SiteService, Sendable {
     _ given: GraphEntry, replacing former: GraphEntry?, by occasion: GraphStart.Occasion, for caller: SessionContext,
     _ origin: WarningOrigin
   ) throws {
-    for other in all where other.name != given.name && !other.isDestroyed {
-      guard let name = other.record.definition.engineNames.first(where: given.record.definition.engineNames.contains)
-      else { continue }
-      throw KernelError(.name, "the engine \(name) already exists, in \(other.name)")
+    try lock.withLock {
+      for other in present where other.name != given.name {
+        guard let name = other.record.definition.engineNames.first(where: given.record.definition.engineNames.contains)
+        else { continue }
+        throw KernelError(.name, "the engine \(name) already exists, in \(other.name)")
+      }
+      starting.withLock { $0[given.name] = given }
     }
+    defer { _ = starting.withLock { $0.removeValue(forKey: given.name) } }
     try GraphCycle.warn(of: given, among: all, origin)
     let attempts: [GraphStart.Attempt] = [.allColumns, .formerColumns, .allColumnsWithLoss]
     for attempt in attempts {
@@ -210,7 +227,7 @@ final class GraphBoard: SiteService, Sendable {
     }
     for known in all {
       try report("the stream graph \(known.name) cannot start, and is kept") {
-        try lock.withLock {
+        try controlling([known.name]) {
           // A client may have changed the graph meanwhile.
           guard var entry = entries.withLock({ $0[known.name] }), entry.run == nil, entry.record.wish == .running,
             entry.record.owner.isRemote
@@ -243,7 +260,7 @@ final class GraphBoard: SiteService, Sendable {
     let part: RetryScheduler.Part = RetryScheduler.Part(.graph, name)
     do {
       try session.enterFromOutside {
-        try lock.withLock {
+        try controlling([name]) {
           // A client may have started, stopped or dropped the graph meanwhile.
           if let entry = entries.withLock({ $0[name] }), entry.awaitsSpace { try startWithServer(entry, for: session) }
           let entry: GraphEntry? = entries.withLock { $0[name] }
@@ -289,14 +306,25 @@ final class GraphBoard: SiteService, Sendable {
     }
     try stop(entry, as: .destroyed, in: session)
     try GraphStart.forgetProgress(of: name, entry.record.subscriptions, in: session)
-    for table in tables { try GraphTables.of(session).drop(table, in: session) }
+    try dropUnused(tables, of: name, in: session)
+  }
+
+  /// Drops tables of a graph, except those that another graph has begun to use meanwhile.
+  func dropUnused(_ tables: [String], of graph: String, in session: SessionContext) throws {
+    try lock.withLock {
+      for table in tables where users(of: table).allSatisfy({ $0.name == graph }) {
+        try GraphTables.of(session).drop(table, in: session)
+      }
+    }
   }
 
   /// Drops a table that no graph uses.
   func dropTable(_ name: String, in session: SessionContext) throws {
-    try changing(in: session) {
-      try requireUnused(name)
-      try GraphTables.of(session).drop(name, in: session)
+    try changing([], in: session) {
+      try lock.withLock {
+        try requireUnused(name)
+        try GraphTables.of(session).drop(name, in: session)
+      }
     }
   }
 
@@ -306,7 +334,7 @@ final class GraphBoard: SiteService, Sendable {
     let tables: [String] = try GraphFolder(of: session.site).names(.table)
       .filter { $0.hasPrefix(GraphSchema.table.name("", in: catalog)) }
     guard !graphs.isEmpty || !tables.isEmpty else { return }
-    try changing(in: session) {
+    try changing(graphs, in: session) {
       for name in graphs { _ = try entry(name, for: session) }
       for table in tables {
         _ = try GraphTables.of(session).checkDrop(of: table, in: session)
@@ -318,19 +346,19 @@ final class GraphBoard: SiteService, Sendable {
         try drop(name, withTables: false, in: session)
         try purge(name, at: session.site)
       }
-      for table in tables { try GraphTables.of(session).drop(table, in: session) }
+      for table in tables { try dropTable(table, in: session) }
     }
   }
 
   func purge(_ name: String, at site: Site) throws {
-    for kind in [GraphFolder.Kind.checkpoint, .graph] { try GraphFolder(of: site).remove(name, kind) }
+    for kind in [GraphFolder.Kind.checkpoint, .letters, .graph] { try GraphFolder(of: site).remove(name, kind) }
     _ = entries.withLock { $0.removeValue(forKey: name) }
     damage.withLock { $0?[name] = nil }
   }
 
   /// The graphs that read or write a table.
   func users(of table: String) -> [GraphEntry] {
-    all.filter { !$0.isDestroyed && $0.record.definition.tables.contains(table) }
+    present.filter { $0.record.definition.tables.contains(table) }
   }
 
   func requireUnused(_ table: String, except graph: String = "") throws {
@@ -359,6 +387,7 @@ final class GraphBoard: SiteService, Sendable {
 
   /// The hub and the board of engines have ended the parts of the runs.
   func close() -> [ScriptError] {
+    for run in all.compactMap(\.run) where !run.cancellation.isRequested { run.saveLastLedger(notify) }
     _ = entries.withLock { exchange(&$0, with: [:]) }
     damage.withLock { $0 = nil }
     return []

@@ -5,9 +5,10 @@ import WeirStorage
 import WeirTables
 
 /// The folder `streamGraphs` of a home. It has a file `NAME.graph` and a folder `NAME.checkpoint` for each graph, and a
-/// file `NAME.table` for each of their tables. The rows are with those of all persisted stream tables.
+/// file `NAME.table` for each of their tables. The rows are with those of all persisted stream tables. A graph with a
+/// dead-letter table also has the file `NAME.letters`.
 package struct GraphFolder: Sendable {
-  enum Kind: String { case graph, table, checkpoint }
+  enum Kind: String { case graph, table, checkpoint, letters }
 
   let disk: any Disk
   private let inventory: Inventory
@@ -64,7 +65,8 @@ package struct GraphFolder: Sendable {
   func write(_ bytes: [UInt8], _ name: String, _ kind: Kind) throws {
     let path: String = path(name, kind)
     try onDisk { try disk.makeDurableDirectories(directory) }
-    let contents: [UInt8] = ManifestFile.framed(bytes, kind: kind == .graph ? GraphRecord.mark : GraphTableRecord.mark)
+    let mark: FormatMark = kind == .graph ? GraphRecord.mark : kind == .table ? GraphTableRecord.mark : LedgerFile.mark
+    let contents: [UInt8] = ManifestFile.framed(bytes, kind: mark)
     // An unchanged graph starts on a full disk too. A file that cannot be read is replaced.
     if (try? disk.copiedContents(of: path)) == contents {
       try disk.syncCommit(in: directory)
@@ -85,15 +87,18 @@ package struct GraphFolder: Sendable {
     }
   }
 
-  private static func owner(_ name: String, _ kind: Kind) -> String { "the stream \(kind.rawValue) \(name)" }
+  private static func owner(_ name: String, _ kind: Kind) -> String {
+    (kind == .letters ? "the ledger of the dead letters of " : "the stream \(kind.rawValue) ") + name
+  }
 
   package func check(_ check: HomeCheck) throws {
-    for kind in [Kind.graph, .table] {
+    for kind in [Kind.graph, .table, .letters] {
       for name in try names(kind) {
         let path: String = path(name, kind)
         try DefinitionCheck.attempt(path, of: Self.owner(name, kind), check) {
           if kind == .graph { _ = try GraphRecord.read(path, on: disk) }
           if kind == .table { _ = try GraphTableRecord.read(path, on: disk) }
+          if kind == .letters { _ = try LedgerFile.read(path, on: disk) }
         }
       }
     }

@@ -2,6 +2,7 @@ import WeirAdmin
 import WeirHost
 import WeirLog
 import WeirRuntime
+import WeirStreams
 import WeirTables
 
 /// The user who has made a graph or a table, with the settings of that user's session.
@@ -62,7 +63,9 @@ struct GraphRecord {
   /// The state that its owner has asked for.
   enum Wish: UInt8 { case running, stopped, destroyed }
 
-  static let mark: FormatMark = "weirgrf2"
+  static let mark: FormatMark = "weirgrf3"
+  /// Has no `renames`.
+  private static let secondMark: FormatMark = "weirgrf2"
   /// Has no `revision` and no `columnCounts`.
   private static let firstMark: FormatMark = "weirgrf1"
 
@@ -82,6 +85,7 @@ struct GraphRecord {
   var columnCounts: [String: Int] = [:]
   /// The offset of the first entry in its dead-letter table since it has started empty, or its steps were renamed.
   var firstHeldEntry: Int = 0
+  var renames: StepRenames = StepRenames()
 
   var name: String { definition.name }
 
@@ -89,7 +93,9 @@ struct GraphRecord {
     var encoder: ByteEncoder = ByteEncoder()
     owner.encode(into: &encoder)
     encoder.add(name)
-    encoder.add(numbers: [created, Int(wish.rawValue), isSaved ? 1 : 0, revision, firstHeldEntry])
+    encoder.add(numbers: [
+      created, Int(wish.rawValue), isSaved ? 1 : 0, revision, firstHeldEntry, renames.periods.count,
+    ])
     let keys: [String] = settings.given.keys.sorted()
     encoder.add(keys)
     encoder.add(numbers: keys.map { settings[$0] })
@@ -99,28 +105,41 @@ struct GraphRecord {
     let tables: [String] = columnCounts.keys.sorted()
     encoder.add(tables)
     encoder.add(numbers: tables.compactMap { columnCounts[$0] })
+    for period in renames.periods {
+      let steps: [String] = period.names.keys.sorted()
+      encoder.add(Int64(period.end))
+      encoder.add(steps)
+      encoder.add(steps.compactMap { period.names[$0] })
+    }
     encoder.add(arguments: definition.variables)
     for step in definition.steps { encoder.add(step: step) }
     return encoder.bytes
   }
 
   static func read(_ path: String, on disk: any Disk) throws -> GraphRecord {
-    try ManifestFile.read(path, kind: mark, orEarlier: firstMark, on: disk) { decoder, isFirst in
+    try ManifestFile.read(path, kind: mark, orEarlier: firstMark, secondMark, on: disk) { decoder, _ in
       let owner: GraphOwner = try GraphOwner(from: &decoder)
       let name: String = try decoder.text()
-      let numbers: [Int] = try decoder.numbers() + (isFirst ? [0] : [])
-      guard (4...5).contains(numbers.count), let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
+      // Each later version has more numbers.
+      let given: [Int] = try decoder.numbers()
+      let numbers: [Int] = given + [0, 0, 0]
+      guard (3...6).contains(given.count), let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
         throw decoder.next.newer("an unknown state of a stream graph")
       }
       var record: GraphRecord = GraphRecord(
         owner: owner, definition: GraphDefinition(name: name), settings: GraphSettings(), created: numbers[0],
-        wish: wish, isSaved: numbers[2] != 0, revision: numbers[3], firstHeldEntry: numbers.count > 4 ? numbers[4] : 0)
+        wish: wish, isSaved: numbers[2] != 0, revision: numbers[3], firstHeldEntry: numbers[4])
       for (key, value) in zip(try decoder.names(), try decoder.numbers()) { record.settings.given[key] = value }
       for (names, offset) in zip(zip(try decoder.names(), try decoder.names()), try decoder.numbers()) {
         record.subscriptions.append(GraphSubscription(table: names.0, action: names.1, firstOffset: offset))
       }
-      if !isFirst {
+      if given.count > 3 {
         for (table, count) in zip(try decoder.names(), try decoder.numbers()) { record.columnCounts[table] = count }
+      }
+      while record.renames.periods.count < numbers[5] {
+        var period: StepRenames.Period = (Int(try decoder.number(Int64.self)), [:])
+        for (step, name) in zip(try decoder.names(), try decoder.names()) { period.names[step] = name }
+        record.renames.periods.append(period)
       }
       record.definition.variables = try decoder.arguments(in: path)
       while !decoder.isAtEnd {
@@ -153,7 +172,7 @@ struct GraphTableRecord {
 }
 
 extension ByteEncoder {
-  fileprivate mutating func add(numbers: [Int]) {
+  mutating func add(numbers: [Int]) {
     add(UInt64(numbers.count))
     for number in numbers { add(Int64(number)) }
   }
@@ -173,7 +192,7 @@ extension ByteEncoder {
 }
 
 extension ByteDecoder {
-  fileprivate mutating func numbers() throws -> [Int] {
+  mutating func numbers() throws -> [Int] {
     var numbers: [Int] = []
     for _ in 0..<(try count()) { numbers.append(Int(try number(Int64.self))) }
     return numbers

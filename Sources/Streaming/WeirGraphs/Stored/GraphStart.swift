@@ -278,6 +278,9 @@ final class GraphStart {
     entry.record.subscriptions = run.subscriptions
     entry.record.columnCounts = plan.readColumnCounts
     entry.record.firstHeldEntry = firstHeldEntry(isChanged: change != nil)
+    let continued: GraphRecord? = isFresh ? nil : former?.record
+    entry.record.renames = try run.renames(
+      from: continued, to: entry.record.definition, isSubmitted: occasion == .submission, in: session)
     hasWrittenRecord = true
     if change == nil {
       try folder.write(entry.record.bytes, entry.name, .graph)
@@ -285,6 +288,7 @@ final class GraphStart {
       try GraphBoard.of(session).save(entry, at: session.site)
       hasCommittedChange = true
     }
+    try run.openLedger(of: entry.record, after: continued, in: session)
     try wiring.prepareReplay(
       resumes: resumes, rereads: !resumes && !replayed.isEmpty, firstHeld: entry.record.firstHeldEntry)
     try wiring.subscribe()
@@ -314,9 +318,7 @@ final class GraphStart {
 
   private func firstHeldEntry(isChanged: Bool) -> Int {
     guard let letters = run.deadLetters, let end = letters.log.table.cell.table?.endOffset else { return 0 }
-    guard resumes, !isChanged, let record = former?.record,
-      record.definition.steps.contains(where: { $0.method.role == .deadLetters && $0.name == letters.name })
-    else { return end }
+    guard resumes, !isChanged, let record = former?.record, record.hasDeadLetters(in: letters.name) else { return end }
     return min(record.firstHeldEntry, end)
   }
 
@@ -343,7 +345,7 @@ final class GraphStart {
       if hasWrittenRecord, let former { try folder.write(former.record.bytes, entry.name, .graph) }
       if hasWrittenRecord, former == nil { try folder.remove(entry.name, .graph) }
       if resumes, let former { try folder.removeCheckpoints(except: former.record) }
-      for table in wiring.createdTables { try GraphTables.of(cleaner).drop(table, in: cleaner) }
+      try GraphBoard.of(cleaner).dropUnused(wiring.createdTables, of: entry.name, in: cleaner)
     }
   }
 
@@ -360,9 +362,9 @@ final class GraphStart {
     return true
   }
 
-  /// Removes the checkpoint and the offsets of a graph that does not run.
+  /// Removes the checkpoint, the ledger and the offsets of a graph that does not run.
   static func forgetProgress(of name: String, _ subscriptions: [GraphSubscription], in session: SessionContext) throws {
-    try GraphFolder(of: session.site).remove(name, .checkpoint)
+    for kind in [GraphFolder.Kind.checkpoint, .letters] { try GraphFolder(of: session.site).remove(name, kind) }
     let hub: StreamHub = try StreamHub.of(session)
     for known in subscriptions { try hub.forgetOffset(of: try known.resolved(in: session).topic(at: session.site)) }
   }

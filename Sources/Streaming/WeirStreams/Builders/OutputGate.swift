@@ -52,18 +52,21 @@ package final class OutputGate: @unchecked Sendable {
 
   // MARK: Replay
 
-  /// Reads the keys of the rows from an offset on.
+  /// Adds the keys of the rows at some offsets to those that it drops.
   /// - Returns: false if retention has removed some of these rows.
-  package func recall(from offset: Int, in session: SessionContext) throws -> Bool {
+  package func recall(_ offsets: Range<Int>, in session: SessionContext) throws -> Bool {
     guard let keyedTable else { return true }
     let names: [String] = places.indices.map { "c\($0)" }
     let columns: [Vector] = try places.map { try shape.columns[$0].emptyLike(capacity: 0) }
-    let known: Table = Table(
+    let empty: Table = Table(
       try TableSnapshot(names: names, columns: columns), kind: .keyed, key: TableKey(Array(names.prefix(keyCount))))
-    let isComplete: Bool = try keyedTable.readRetainedRows(from: offset, in: session) { _, rows in
+    let known: Table = recalled.withLock { present in
+      present = present ?? empty
+      return present ?? empty
+    }
+    let isComplete: Bool = try keyedTable.readRetainedRows(at: offsets, in: session) { _, rows in
       try known.append(places.map { rows[$0] })
     }
-    recalled.withLock { $0 = known }
     isRecalling.store(true, ordering: .releasing)
     return isComplete
   }
@@ -118,6 +121,17 @@ package final class OutputGate: @unchecked Sendable {
     requestCheckpoint?()
   }
 
+  /// Writes rows that come from no engine.
+  package func append(_ columns: [Vector]) throws {
+    let fresh: [Vector] = try admit(columns)
+    do { try PipelineOutputs.write(fresh, to: target) { _ = try target.cell.rowTarget?.append(fresh) } } catch {
+      try reject(fresh, error)
+      throw error
+    }
+  }
+
+  package func makeDurable() throws { try (target.cell.table?.sink as? TablePersistence)?.makeDurable(isLarge: false) }
+
   /// The entries for rows that the table has not taken; nil without a table for them.
   func entries(for columns: [Vector], reason: String) throws -> [Vector]? {
     try deadLetters?.entries(for: shape.naming(columns), of: name, .failed, reason: reason)
@@ -133,19 +147,20 @@ package final class OutputGate: @unchecked Sendable {
 }
 
 extension Table {
-  /// Reads the rows of a stream table from an offset on, also those that have left its memory.
+  /// Reads the rows of a stream table at some offsets, also those that have left its memory.
   /// - Parameter body: gets the offset of its first row, and the columns.
   /// - Returns: false if the first of these rows are gone.
   func readRetainedRows(
-    from offset: Int, in session: SessionContext, _ body: (Int, [Vector]) throws -> Void
+    at offsets: Range<Int>, in session: SessionContext, _ body: (Int, [Vector]) throws -> Void
   ) throws -> Bool {
     let memory: TableSnapshot = snapshot
     let network: (any PublishingNetwork)? = session.site.network as? any PublishingNetwork
     let replica: ReplicaFiles? = try network?.describeReplica(self, at: session.site)?.files
     let firstRetained: Int = min(replica?.offsets.lowerBound ?? firstOffsetOnDisk ?? .max, memory.firstOffset)
-    var next: Int = max(offset, firstRetained)
-    while next < memory.firstOffset {
-      let wanted: Int = min(1 << 16, memory.firstOffset - next)
+    var next: Int = max(offsets.lowerBound, firstRetained)
+    let diskEnd: Int = min(memory.firstOffset, offsets.upperBound)
+    while next < diskEnd {
+      let wanted: Int = min(1 << 16, diskEnd - next)
       guard let rows = try replica?.rows(from: next, rowsMax: wanted) ?? rowsOnDisk(from: next, rowsMax: wanted),
         let count = rows.first?.count, count > 0
       else { break }
@@ -153,9 +168,8 @@ extension Table {
       next += count
     }
     let skipped: Int = max(0, next - memory.firstOffset)
-    if skipped < memory.rowCount {
-      try body(memory.firstOffset + skipped, memory.columns.map { $0.slice(skipped, memory.rowCount - skipped) })
-    }
-    return offset >= firstRetained && next >= memory.firstOffset
+    let count: Int = min(memory.rowCount, offsets.upperBound - memory.firstOffset) - skipped
+    if count > 0 { try body(memory.firstOffset + skipped, memory.columns.map { $0.slice(skipped, count) }) }
+    return offsets.lowerBound >= firstRetained && next >= diskEnd
   }
 }

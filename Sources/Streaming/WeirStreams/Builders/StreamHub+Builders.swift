@@ -65,6 +65,34 @@ extension StreamHub {
     }
   }
 
+  /// Waits until the rows of the calling session have passed the queues of a graph. It does not wait for a worker that
+  /// is busy with a slow handler of another subscription.
+  /// - Throws: `.interrupted`
+  package func awaitRows(in owner: PipelineOwner) throws {
+    guard let origin = RowOrigin.current else { return }
+    try wait(looksAtClock: true) {
+      !lanes.contains { $0.pipelineNode.owner === owner && $0.hasRows(of: origin) }
+        && !schedule.contains {
+          $0.pipelineNode.owner === owner && $0.hasWork(for: origin)
+            && ($0.isBusy || now - ($0.worker.busySince ?? now) < Self.patienceNanoseconds)
+        }
+    }
+  }
+
+  /// Waits until the lanes of a graph have written the rows that they have now, and those that these cause.
+  /// - Returns: false if one of them takes more than a second.
+  /// - Throws: `.interrupted`
+  package func awaitLanes(of owner: PipelineOwner) throws -> Bool {
+    // A lane is created after those that it writes to.
+    for lane in monitor.withLock({ lanes.filter { $0.pipelineNode.owner === owner } }).reversed() {
+      let mark: Int = monitor.withLock { nextArrival() }
+      let deadline: Int64 = now + Self.patienceNanoseconds
+      try wait(looksAtClock: true) { lane.firstUnfinished > mark || now >= deadline }
+      guard monitor.withLock({ lane.firstUnfinished > mark }) else { return false }
+    }
+    return true
+  }
+
   /// The last error of a subscription: empty if it has had none, and nil if there is no such subscription.
   package func lastError(ofTable table: String, action: String) -> String? {
     monitor.withLock { actions[table]?[action]?.first?.lastErrorText }

@@ -22,7 +22,7 @@ final class RejectedRows {
   private let failures: MetricFailures
   private var groups: [Group] = []
 
-  var holdsRows: Bool { letters.holdsRows(of: engine) }
+  var seeksRows: Bool { letters.seeksRows(of: engine) }
 
   init(of engine: String, inputs: [TableSnapshot], _ failures: MetricFailures, to letters: DeadLetters) {
     self.letters = letters
@@ -95,6 +95,14 @@ final class RejectedRows {
     try addFailedResults()
     guard !groups.isEmpty else { return }
     try Self.write(exchange(&groups, with: []), of: engine, to: letters)
+  }
+
+  /// As `write`, but the other rows of the batch go on if the table refuses the entries.
+  func writeOrNoteFailure() throws {
+    do { try write() } catch {
+      try failures.noteAny(error)
+      failures.dropped = []
+    }
   }
 
   /// Records rows that do not fit the input. It changes nothing of this object, and so needs no lock.

@@ -302,10 +302,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// Gives the core only the rows that it has not failed on before a crash. A join needs all rows, because it has kept
   /// the failed ones.
-  /// - Returns: false, with nothing done, if the replay has no such rows left.
+  /// - Returns: false, with nothing done, if no entry waits for a row of this engine.
   @inline(never)
   private func takeInReplay(_ rows: TableSnapshot, _ results: EngineResults) throws -> Bool {
-    guard !engineKind.isJoin, let rejected, rejected.holdsRows else { return false }
+    guard !engineKind.isJoin, let rejected, rejected.seeksRows else { return false }
     let others: TableSnapshot = try rejected.withoutHeldRows(rows)
     guard others.rowCount > 0 else { return true }
     do { try core.take(others, input: 0, at: clock, results) } catch {
@@ -339,7 +339,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     for index in 0..<rows.rowCount {
       try Interruption.check()
       row.columns = rows.columns.map { $0.slice(index, 1) }
-      try rejected?.write()
+      try rejected?.writeOrNoteFailure()
       do { try core.take(row, input: input, at: clock, results) } catch {
         let failure: FailureClass = FailureClass(of: error)
         guard let rejected, failure.needsDeadLetters else {
@@ -348,7 +348,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         }
         // An error of a device or a service would come again for each later row.
         let count: Int = failure == .rejected ? 1 : rows.rowCount - index
-        try results.failures.note(failure == .rejected ? error : KernelError(.runtime, ScriptError(error, at: .none).text))
+        let text: String = ScriptError(error, at: .none).text
+        try results.failures.note(failure == .rejected ? error : KernelError(.runtime, text))
         rejected.takeBack()
         try rejected.add(rows.columns.map { $0.slice(index, count) }, input: input, failedBy: error)
         if count > 1 { return }
@@ -523,7 +524,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         results.removeAll()
         do {
           try compute(step, results)
-          try rejected?.write()
+          try rejected?.writeOrNoteFailure()
           if let checkpoint, core.droppedRowCount > checkpoint.droppedRowCount { try warnOfDroppedRows() }
           if snapshots?.took(rowCount, message: message) == true { pipelineNode.isDue.store(true, ordering: .relaxed) }
           if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }

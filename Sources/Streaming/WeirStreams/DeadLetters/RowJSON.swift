@@ -2,12 +2,26 @@ import WeirTables
 
 /// JSON from which `parseJsonTable` reads the same values. Any type has a form, unlike in `toStdJson`.
 package enum RowJSON {
+  /// Ends the name of the member that has the type of a value in a tuple.
+  package static let typeSuffix: String = "$type"
+
   static func object(_ row: Int, of rows: TableSnapshot) -> String {
     var members: [String] = []
     for (name, column) in zip(rows.names, rows.columns) {
       members.append(string(name) + ":" + (row < column.count ? text(column.cell(at: row)) : "null"))
+      guard column.storage == .any, row < column.count, let type = typeName(of: column.cell(at: row)) else { continue }
+      members.append(string(name + typeSuffix) + ":" + string(type))
     }
     return "{" + members.joined(separator: ",") + "}"
+  }
+
+  /// Nil unless it is a scalar or a vector of scalars.
+  private static func typeName(of value: borrowing Cell) -> String? {
+    let list: Vector? = value.vector
+    guard list?.storage.isNested != true, list != nil || value.isScalar else { return nil }
+    let type: ElementType = list?.type ?? value.elementType
+    guard type.category != .other, type != .void else { return nil }
+    return type.name + (type.isDecimal ? "(\(list?.scale ?? value.scale))" : "") + (list == nil ? "" : "[]")
   }
 
   /// A list inside a list is written as its text, which bounds the recursion.
@@ -19,6 +33,10 @@ package enum RowJSON {
     guard value.isScalar else { return string(value.text) }
     if let text = value.stringValue { return string(text) }
     guard !value.isNull else { return "null" }
+    if [.complex, .point].contains(value.elementType), let pair = value.wideValue {
+      let parts: [Double] = [WideText.first(pair), WideText.second(pair)]
+      return "[" + parts.map { text(.double($0)) }.joined(separator: ",") + "]"
+    }
     switch value.elementType.category {
     case .logical: return value.rawInteger != 0 ? "true" : "false"
     case .integral: return String(value.rawInteger)
@@ -26,6 +44,11 @@ package enum RowJSON {
       let number: Double = value.rawDouble
       return value.elementType == .float ? NumberText.shortest(Float(number)) : NumberText.shortest(number)
     case .decimal: return value.text
+    case .temporal:
+      // Only the years from 0 to 9999 can be parsed.
+      let text: String = value.text
+      let digitCount: Int = text.utf8.prefix { $0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9") }.count
+      return (1...4).contains(digitCount) ? string(text) : "{\"ticks\":\(value.rawInteger)}"
     default: return string(value.text)
     }
   }

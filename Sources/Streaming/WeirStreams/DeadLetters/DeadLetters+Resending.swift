@@ -1,0 +1,81 @@
+import Synchronization
+import WeirHost
+import WeirRunning
+import WeirRuntime
+import WeirTables
+
+// Sends the rows of entries to their steps again, and notes that in the ledger.
+extension DeadLetters {
+  /// The number of entries between two checkpoints of `resendOrcaFailedRows`.
+  package static let batchRowsMax: Int = 8192
+
+  /// The new entries that a batch has caused, in its own step or in later ones.
+  package struct Tally: Sendable {
+    package private(set) var failedCount: Int = 0
+    package private(set) var lateCount: Int = 0
+    /// Whether the table has refused some of them.
+    var lacksEntries: Bool = false
+    private let step: String
+    private let origin: RowOrigin?
+    /// The number of new entries in that step, by the JSON of their rows.
+    fileprivate var repeats: [String: Int] = [:]
+
+    package init(of step: String) {
+      self.step = step
+      origin = RowOrigin.current
+    }
+
+    /// - Parameter source: nil for a writer, which joins the rows of all origins.
+    mutating func count(_ rows: [String], of step: String, _ kind: Kind, from source: RowOrigin?) {
+      if let source, let origin, !source.belongs(to: origin) { return }
+      if kind == .failed { failedCount += rows.count }
+      if kind == .late { lateCount += rows.count }
+      guard step == self.step, kind != .result else { return }
+      for row in rows { repeats[row, default: 0] += 1 }
+    }
+  }
+
+  /// Gives a step the rows of some entries, and waits until they have passed the graph. A checkpoint has either the
+  /// states with these rows and the ledger with these entries, or neither.
+  /// - Parameters:
+  ///   - anchor: an engine of the graph's pipeline; nil without checkpoints.
+  ///   - append: gives the step the rows.
+  /// - Returns: the new entries, and the error of a step.
+  /// - Throws: an error after which the rows have no entries. The given ones then stay open.
+  package func resend(
+    _ entries: [Entry], to step: String, of owner: PipelineOwner, beside anchor: EmbeddedValue?, in hub: StreamHub,
+    _ append: () throws -> Void
+  ) throws -> (tally: Tally, failure: (any Error)?) {
+    let node: PipelineNode? = anchor?.cell.engine?.pipelineNode
+    let empty: Tally = Tally(of: step)
+    state.withLock { $0.tally = empty }
+    defer { state.withLock { $0.tally = nil } }
+    var failure: (any Error)?
+    var isTaken: Bool = false
+    func send() throws {
+      do { try append() } catch {
+        guard FailureClass(of: error).needsDeadLetters, state.withLock({ $0.tally?.lacksEntries == false }) else {
+          // Some states may have counted the rows.
+          if let node { hub.noteIncompleteBatch(error, at: node) }
+          throw error
+        }
+        failure = error
+      }
+      state.withLock { own in for entry in entries { own.ledger[entry.offset] = .taken } }
+      isTaken = true
+    }
+    do { if let node { try hub.visit(node, send) } else { try send() } } catch  where isTaken {
+      failure = failure ?? error
+    }
+    try hub.awaitRows(in: owner)
+    return state.withLock { own in
+      var tally: Tally = own.tally ?? empty
+      for entry in entries where tally.repeats[entry.row] ?? 0 > 0 {
+        tally.repeats[entry.row]? -= 1
+        own.ledger[entry.offset] = .replaced
+      }
+      own.ledger.checkInvariants()
+      return (tally, failure)
+    }
+  }
+}

@@ -1,0 +1,143 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// Writes the failed and late rows of a stream graph to a persisted stream table, one entry for each row.
+///
+///     let letters = DeadLetters(of: "orca_graph.bars", to: table, in: session)
+///     try letters.write(try letters.entries(for: rows, of: "bars_map_1", .failed, reason: "no zero"))
+///
+/// A checkpoint syncs the table like any other output, and has the `DeadLetterLedger`. The graph *owes* the row of each
+/// open entry of the kind `failed`.
+package final class DeadLetters: Sendable {
+  package enum Kind: String, Sendable {
+    /// An input row that a step has failed on, or that a table has rejected. No metric has counted it.
+    case failed
+    case late
+    /// A result that could not be computed, such as that of a window. States have counted its rows.
+    case result
+  }
+
+  package struct Entry: Sendable {
+    package let offset: Int
+    /// Local milliseconds.
+    package let time: Int64
+    /// The name in the table.
+    package let step: String
+    /// The name that this step has now; empty if it is gone.
+    package let presentStep: String
+    package let kind: Kind?
+    let reason: String
+    package let row: String
+    package let state: DeadLetterLedger.State
+
+    package var isOwed: Bool { kind == .failed && state == .open }
+  }
+
+  struct State {
+    var ledger: DeadLetterLedger = DeadLetterLedger(unknownBefore: 0)
+    var renames: StepRenames = StepRenames()
+    var expected: ExpectedEntries = ExpectedEntries()
+    /// Nil unless entries are being sent again.
+    var tally: Tally?
+  }
+
+  package static let columnNames: [String] = ["time", "graph", "step", "kind", "reason", "row"]
+  private static let columnTypes: [ElementType] = [.timestamp, .symbol, .symbol, .symbol, .string, .string]
+
+  package let table: EmbeddedValue
+  let state: Mutex<State> = Mutex(State())
+  private let graph: String
+  private let clock: any Clock
+
+  package init(of graph: String, to table: EmbeddedValue, in session: SessionContext) {
+    self.graph = graph
+    self.table = table
+    clock = session.host.clock
+  }
+
+  package static func shape() throws -> TableSnapshot {
+    try TableSnapshot(names: columnNames, columns: columnTypes.map { try Vector.empty($0) })
+  }
+
+  /// The offsets of the entries that the table has, in memory or on disk.
+  package var offsets: Range<Int> {
+    guard let stream = table.cell.table else { return 0..<0 }
+    let first: Int = min(stream.firstOffsetOnDisk ?? .max, stream.snapshot.firstOffset)
+    return first..<stream.endOffset
+  }
+
+  package var ledger: DeadLetterLedger { state.withLock { $0.ledger } }
+
+  /// Called before the graph gets rows.
+  package func resume(_ ledger: DeadLetterLedger, _ renames: StepRenames) {
+    let retained: Range<Int> = offsets
+    state.withLock { own in
+      own.ledger = ledger
+      own.ledger.keep(retained)
+      own.renames = renames
+    }
+  }
+
+  // MARK: Writing
+
+  /// Returns the columns of the entries for those rows that no earlier run has recorded.
+  package func entries(for rows: TableSnapshot, of step: String, _ kind: Kind, reason: String) throws -> [Vector] {
+    // A result without columns has one entry.
+    var texts: [String] = (0..<(rows.columns.first?.count ?? 1)).map { RowJSON.object($0, of: rows) }
+    let origin: RowOrigin? = RowOrigin.current
+    state.withLock { own in
+      if !own.expected.isEmpty { texts.removeAll { own.recognises($0, failingIn: step, for: reason) } }
+      own.tally?.count(texts, of: step, kind, from: origin)
+    }
+    let now: Int64 = clock.localNanoseconds() / 1_000_000
+    var columns: [Vector] = [try Vector.repeating(.integer(now, .timestamp), count: texts.count)]
+    for value in [graph, step, kind.rawValue, reason] {
+      columns.append(try Vector.repeating(.string(value), count: texts.count))
+    }
+    return columns + [try StringVector(texts)]
+  }
+
+  /// In a pipeline, entries that the disk refuses wait like results, and hold the next checkpoint back.
+  package func write(_ entries: [Vector]) throws {
+    guard entries.first?.count ?? 0 > 0, let target = table.cell.rowTarget else { return }
+    do {
+      try PipelineOutputs.write(entries, to: table) {
+        do { try target.append(entries) } catch { try target.appendWithNulls(entries, after: error) }
+      }
+    } catch {
+      state.withLock { $0.tally?.lacksEntries = true }
+      throw error
+    }
+  }
+
+  /// Syncs the table, for an offset or a ledger that is stored without a checkpoint.
+  package func makeDurable() throws {
+    try (table.cell.table?.sink as? TablePersistence)?.makeDurable(isLarge: false)
+  }
+
+  // MARK: Reading
+
+  /// Reads the entries of this graph in parts of a bounded size, up to the present end of the table.
+  package func read(from offset: Int, in session: SessionContext, _ body: ([Entry]) throws -> Void) throws {
+    let (ledger, renames): (DeadLetterLedger, StepRenames) = state.withLock { ($0.ledger, $0.renames) }
+    _ = try table.cell.table?.readRetainedRows(at: offset..<Int.max, in: session) { first, columns in
+      for start in stride(from: 0, to: columns[0].count, by: Self.batchRowsMax) {
+        try session.checkCancellation()
+        var part: [Entry] = []
+        for index in start..<min(start + Self.batchRowsMax, columns[0].count) {
+          guard columns[1].text(at: index) == graph else { continue }
+          let step: String = columns[2].text(at: index)
+          part.append(
+            Entry(
+              offset: first + index, time: columns[0].cell(at: index).rawInteger, step: step,
+              presentStep: renames.presentName(of: step, at: first + index),
+              kind: Kind(rawValue: columns[3].text(at: index)), reason: columns[4].text(at: index),
+              row: columns[5].text(at: index), state: ledger[first + index]))
+        }
+        try body(part)
+      }
+    }
+  }
+}
