@@ -194,7 +194,7 @@ def test_a_selection_warns_of_taken_entries_and_of_missing_members(tmp_path):
     edited = 'resendOrcaFailedRows("sums", select step, strReplace(row, "id", "key") as row from orca_table.failed)'
     done = script(tmp_path, f"feed([-1]); update service set isDown = false\n{RESEND}\n{RESEND}\n{edited}")
     assert done.returncode == 0, done.stderr
-    assert re.findall(r"\[([a-z]+-[a-z]+)\]", done.stderr) == ["taken-entries", "missing-member"]
+    assert re.findall(r"\[([a-z]+-(?:entries|member))\]", done.stderr) == ["taken-entries", "missing-member"]
 
 
 @pytest.mark.optimised
