@@ -64,7 +64,7 @@ struct EventFinder {
     }
     if rules.followsOpenings { draft.append(takeOpenings(), in: partition) }
     var firstClosing = draft.events.count
-    try takeClosings(&draft, fillsGap: !rules.writesAsWindows)
+    try takeClosings(&draft, fillsGap: !rules.writesAsWindows && !core.isDetached)
     // The empty intervals at the end of an outer window only close.
     if rules.followsOpenings, !rules.writesAsWindows, core.gaps != nil, !rules.isNested {
       let openings = openEmptyIntervals(among: draft.events[firstClosing...])

@@ -145,7 +145,14 @@ extension EventStreamCore {
     let group = groups[number]
     if let windows {
       return try windows.selecting(number) {
-        let hasRows = try apply(try withoutExpired(input, group, now), to: windows, in: number, now)
+        var input = try withoutExpired(input, group, now)
+        if input.deleted == nil || plan.options.countsDeleted {
+          input = try windows.takeDistantRows(of: input, now: now) { part in
+            _ = try apply(part, to: windows, in: number, now)
+            draft.append(try EventFinder(windows, rules).takeOccasions(), in: number)
+          }
+        }
+        let hasRows = try apply(input, to: windows, in: number, now)
         // Whether a delete still finds the rows of final windows depends on a flush.
         if hasRows || input.deleted == nil { try EventFinder(windows, rules).findEvents(&draft) }
       }

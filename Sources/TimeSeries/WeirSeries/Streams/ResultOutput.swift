@@ -29,17 +29,18 @@ final class ResultOutput: WindowOutput {
 
   var readsEarlierWindows: Bool { false }
 
+  func tables(_ core: WindowStreamCore, of partitions: [Int]) throws -> [Int]? {
+    let keys: [VectorExpression] = core.query.keys.map(\.expression)
+    guard core.source.family != nil, !keys.isEmpty, core.partitionsFollowFromTags else { return nil }
+    return try Set(
+      partitions.flatMap { try partitionTables.tables(of: core.key($0), by: keys, in: core.source.source) }
+    ).sorted()
+  }
+
   func storedRows(
     _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of partitions: [Int]
   ) throws -> [SeriesSource.Rows] {
-    let keys: [VectorExpression] = core.query.keys.map(\.expression)
-    guard core.source.family != nil, !keys.isEmpty, core.partitionsFollowFromTags else {
-      return try core.source.rowsBeforePendingSteps(ticks, of: nil)
-    }
-    let tables: [Int] = try Set(
-      partitions.flatMap { try partitionTables.tables(of: core.key($0), by: keys, in: core.source.source) }
-    ).sorted()
-    return try core.source.rowsBeforePendingSteps(ticks, of: tables)
+    try core.source.rowsBeforePendingSteps(ticks, of: try tables(core, of: partitions))
   }
 
   func takeNewRows(_ core: WindowStreamCore, _ change: () throws -> Void) rethrows { try change() }
@@ -184,7 +185,8 @@ final class ResultOutput: WindowOutput {
       // A window that has moved has got another entry, or has been written.
       if core.book.isCurrent(entry) { core.agenda.changes.insert(entry.start, in: entry.partition) }
     }
-    let hasStored = core.evictedBefore != nil || !core.recalled.isEmpty
+    let hasStored: Bool =
+      core.recomputesWindows ? core.evictedBefore != nil || !core.recalled.isEmpty : core.defersLateRows
     let evicted = try (hasStored ? core.stored : nil)?.evictedOutput(now: now) ?? []
     let changed = core.agenda.changes.sorted()
     var (draft, starts, done) = (OutputDraft(), [Int64](), 0)

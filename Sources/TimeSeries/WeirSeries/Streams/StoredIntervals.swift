@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// The closed intervals of a stream that follow from the rows of the table, each by itself.
@@ -5,9 +6,11 @@ import WeirTables
 /// Closed windows leave memory when their rows are written to segments. A row that comes or goes in such a window only
 /// marks it as changed, and the next output computes it from the table. So does a row in a closed window that began
 /// before the stream, whether that window is in memory or not.
+///
+/// A stream that ignores late rows or updates has horizons instead. It treats only added rows in this way.
 struct StoredIntervals {
-  private let core: WindowStreamCore
-  private let intervals: IntervalBook
+  let core: WindowStreamCore
+  let intervals: IntervalBook
 
   /// Nil for windows that follow from their neighbours. The value is valid until the core replaces its book.
   init?(_ core: WindowStreamCore) {
@@ -21,7 +24,7 @@ struct StoredIntervals {
     query.program.rule.isInterval && query.fill == nil && !query.looksBeyondWindows
   }
 
-  private var rule: IntervalRule { intervals.rule }
+  var rule: IntervalRule { intervals.rule }
 
   /// The first tick after the windows that may have rows from before the stream.
   var endOfEarlierWindows: Int64 {
@@ -63,6 +66,26 @@ struct StoredIntervals {
     return try rows.since(firstKept)
   }
 
+  /// Marks the windows before the horizons as changed that some new rows count in.
+  /// - Parameter rows: those that the conditions have left.
+  /// - Returns: the rows that belong in the book.
+  func withoutRowsBeforeHorizons(_ rows: SeriesSource.Rows, _ intake: Intake) throws -> SeriesSource.Rows {
+    let (partitions, times) = (try intervals.finder.partitions(of: rows, now: intake.now), rows.ticks)
+    var (late, kept): ([Int], [Int]) = ([], [])
+    for (row, time) in times.enumerated() {
+      let horizon: WindowHorizon? = core.states[partitions[row]].horizon
+      if time < horizon?.safeTick ?? .min { late.append(row) }
+      if time >= horizon?.firstTick ?? .min { kept.append(row) }
+      if time < horizon?.lowestTick ?? .min { core.states[partitions[row]].horizon?.lowestTick = time }
+    }
+    guard !late.isEmpty else { return rows }
+    var (marking, rest) = (rows, rows)
+    if late.count < rows.count { try marking.keep(late) }
+    try noteStoredWindows(of: marking, isRemoved: false, intake)
+    if kept.count < rows.count { try rest.keep(kept) }
+    return rest
+  }
+
   /// Marks the windows in a range of ticks as changed that are computed from the table.
   /// - Parameter now: in ticks.
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
@@ -91,7 +114,7 @@ struct StoredIntervals {
       let known = last.flatMap { $0.partition == partition && $0.slice < slice ? $0.slice : nil } ?? .min
       last = (partition, slice)
       for start in rule.starts(over: time, after: known) where rule.end(of: start) <= limit {
-        if start <= core.historyEnd ?? .min {
+        if start <= core.historyEnd ?? .min, core.recomputesWindows {
           // Removing a row from before the stream gives no result to a window that has had none.
           let window = WindowID(partition: partition, start: start)
           let hasResult = core.states[partition].written.contains(start) || core.recalled.contains(window)
@@ -101,108 +124,6 @@ struct StoredIntervals {
         core.agenda.changes.insert(start, in: partition)
       }
     }
-  }
-
-  /// Windows of all their partitions' tables that are computed at once, which bounds the memory.
-  private static let recomputedWindowsMax = 1024
-
-  /// Takes the windows out of `changes` that are evicted or recalled, and computes them from the table.
-  func evictedOutput(now: Int64) throws -> [StreamOutput] {
-    guard core.recomputesWindows else { return [] }
-    var changed: [Int64: [Int]] = [:]
-    let firstKept = core.evictedBefore ?? .min
-    for window in core.agenda.changes.take(where: { $0.start < firstKept || core.recalled.contains($0) })
-    where window.start >= core.ledger.firstStart {
-      changed[window.start, default: []].append(window.partition)
-      if window.start <= core.historyEnd ?? .min { core.states[window.partition].written.insert(window.start) }
-    }
-    guard !core.isReplaying, !changed.isEmpty else { return [] }
-    let tables = try intervals.finder.tablesOfPartitions()
-    let retagged: [Int] = keepsFormerTags ? core.source.source.ordinals.filter(hasFormerTags) : []
-    var (outputs, rest): ([StreamOutput], ArraySlice<Int64>) = ([], changed.keys.sorted()[...])
-    while let first = rest.first {
-      try Interruption.check()
-      var (windows, partitions, last): ([WindowID], Set<Int>, Int64) = ([], [], first)
-      var (startCount, tableCount) = (0, tables == nil ? core.source.source.ordinals.count : retagged.count)
-      while let start = rest.first, start <= rule.next(after: last),
-        startCount * tableCount < Self.recomputedWindowsMax
-      {
-        for partition in changed[start] ?? [] {
-          windows.append(WindowID(partition: partition, start: start))
-          if partitions.insert(partition).inserted { tableCount += tables?[partition]?.count ?? 0 }
-        }
-        (last, startCount, rest) = (start, startCount + 1, rest.dropFirst())
-      }
-      let batches = try core.source.rowsBeforePendingSteps(
-        first...rule.end(of: last) - 1,
-        of: tables.map { tables in Set(retagged + partitions.flatMap { tables[$0] ?? [] }).sorted() })
-      outputs += try recomputed(windows, from: batches, now: now)
-    }
-    return outputs
-  }
-
-  private func recomputed(
-    _ windows: [WindowID], from batches: [SeriesSource.Rows], now: Int64
-  ) throws -> [StreamOutput] {
-    let (ticks, book) = (core.clock.precision.ticks(ofNanoseconds: now), intervals.emptied(core.source.source))
-    // Other output may come after its rows have expired, and then still counts them.
-    let hidesExpired = core.finalWindows != nil || windows.contains { core.states[$0.partition][.loadedTick] != nil }
-    for var rows in batches {
-      if hidesExpired { rows = try core.withoutExpiredHistory(rows) }
-      if core.ledger.hasUntreatedRows {
-        // An untreated row counts once it has been written again.
-        let keys = rows.ledgerKeys(core.query.encoder)
-        try rows.keep(keys.indices.filter { !core.ledger.isUntreated(keys[$0]) || core.ledger.hasOwnMark(keys[$0]) })
-      }
-      if keepsFormerTags { try takeRetagged(from: &rows, into: book, Set(windows.map(\.partition)), now: ticks) }
-      _ = try book.add(try core.filtered(rows, ticks), Intake(now: ticks))
-    }
-    var (shown, parts): ([WindowedQuery.Row], [StreamTarget.Part]) = ([], [])
-    for (partition, own) in Dictionary(grouping: windows, by: \.partition).sorted(by: { $0.key < $1.key }) {
-      var (first, removed): (Int, [StreamTarget.RemovedRow]) = (shown.count, [])
-      for start in own.map(\.start) {
-        let place = book.place(of: start, in: partition)
-        let window = place < book.windowCount(of: partition) ? book.window(place, of: partition) : nil
-        if let window, window.start == start, !window.isMissing {
-          shown.append(WindowedQuery.Row(partition: partition, start: start, end: window.end, place: place))
-        } else {
-          removed.append(StreamTarget.RemovedRow(time: start))
-        }
-      }
-      parts.append(
-        StreamTarget.Part(partition: partition, key: core.key(partition), rows: first..<shown.count, removed: removed))
-    }
-    return [StreamOutput(parts: parts, columns: try core.query.columns(of: shown, book, now: ticks))]
-  }
-
-  /// Whether a virtual table has got other tags. Its rows stay in the partitions that have counted them.
-  private var keepsFormerTags: Bool { !core.ledger.formerTags.isEmpty && core.allowsHorizons }
-
-  private func hasFormerTags(_ table: Int) -> Bool { core.ledger.formerTags[Word(table)] != nil }
-
-  /// Takes the rows that may have come under other tags, and adds those to a book that some partitions have counted.
-  private func takeRetagged(
-    from rows: inout SeriesSource.Rows, into book: IntervalBook, _ partitions: Set<Int>, now: Int64
-  ) throws {
-    let ledger: RowLedger = core.ledger
-    var retagged: SeriesSource.Rows = try rows.selecting { ledger.tags(at: $0, of: $1) != nil }
-    guard let last = retagged.ticks.max() else { return }
-    try core.unfold(Array(partitions), now: now)
-    var owners: [RowLedger.Key: Int] = [:]
-    let times: ClosedRange<Int64> = retagged.earliestTick...last
-    for partition in partitions { for key in intervals.rowKeys(in: partition, times) { owners[key] = partition } }
-    // Rows from before the stream count under the present tags. So do late ones beyond the limit of the marks.
-    func isEarlier(_ key: RowLedger.Key) -> Bool {
-      key.time <= ledger.earlierTick(of: key.table) && !ledger.hasOwnMark(key)
-    }
-    rows = try rows.selecting { ledger.tags(at: $0, of: $1) == nil || isEarlier(RowLedger.Key(time: $0, table: $1)) }
-    let present: [Int] = try intervals.finder.knownPartitions(of: retagged, now: now)
-    let found: [Int?] = retagged.ledgerKeys(nil).enumerated().map { row, key in
-      isEarlier(key) && owners[key] == present[row] ? nil : owners[key]
-    }
-    try retagged.keep(found.indices.filter { found[$0] != nil })
-    guard retagged.count > 0 else { return }
-    try book.add(try core.source.withFormerTags(retagged), to: found.compactMap { $0.map { Int32($0) } }, now: now)
   }
 
   // MARK: Rows from before the stream
@@ -238,6 +159,7 @@ struct StoredIntervals {
   }
 
   private func recall(_ start: Int64, in wanted: Set<Int>, _ intake: Intake) throws {
+    core.summaries = nil
     let folded = wanted.filter { intervals.folds(in: $0).first?.endTick ?? .max < rule.end(of: start) }
     try core.unfold(Array(folded), now: intake.now)
     let stored = try core.source.storedRows(start...rule.end(of: start) - 1, of: try core.source.readable(nil))

@@ -45,6 +45,7 @@ struct StreamInput {
   var expiry = Int64.min
 
   var allRows: [SeriesSource.Rows] { [deleted, replaced, inserted].compactMap { $0 } }
+  var onlyAddsRows: Bool { deleted == nil && replaced == nil && stored.count == inserted.count }
   var hasRows: Bool { allRows.contains { $0.count > 0 } }
 
   /// `Int64.max` without rows.

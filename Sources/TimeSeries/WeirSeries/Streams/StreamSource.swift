@@ -150,6 +150,32 @@ final class StreamSource {
     try source.read(used, range, tables: tables)
   }
 
+  /// The number of rows that `storedRows` would return.
+  func rowCount(_ range: ClosedRange<Int64>, of tables: [Int]?) throws -> Int {
+    try source.parts(used, ticks: range, tables: try readable(tables)).rowCount
+  }
+
+  /// Visits `rowsBeforePendingSteps` in batches, which have whole tables where these are small enough.
+  func forEachBatchBeforePendingSteps(
+    _ range: ClosedRange<Int64>, of tables: [Int]?, rowsMax: Int, _ body: (SeriesSource.Rows) throws -> Void
+  ) throws {
+    var open: [(ticks: ClosedRange<Int64>, tables: [Int])] = [(range, tables ?? source.ordinals)]
+    while let (ticks, tables) = open.popLast(), let first = tables.first, let last = tables.last {
+      try Interruption.check()
+      if first < last || ticks.lowerBound < ticks.upperBound, try rowCount(ticks, of: tables) > rowsMax {
+        let (half, middle) = (tables.count / 2, ticks.lowerBound + (ticks.upperBound - ticks.lowerBound) / 2)
+        open +=
+          half > 0
+          ? [(ticks, Array(tables[half...])), (ticks, Array(tables[..<half]))]
+          : [(middle + 1...ticks.upperBound, tables), (ticks.lowerBound...middle, tables)]
+        continue
+      }
+      for (index, rows) in try rowsBeforePendingSteps(ticks, of: tables).enumerated() where rows.count > 0 {
+        try body(index == 0 ? rows : try rows.selecting { (first...last).contains(Int($1)) })
+      }
+    }
+  }
+
   /// Runs some work for which the core has taken the first of the pending steps.
   func afterPresentStep<Result>(_ work: () throws -> Result) rethrows -> Result {
     let steps = pendingSteps

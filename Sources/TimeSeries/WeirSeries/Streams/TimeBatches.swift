@@ -33,7 +33,7 @@ struct TimeBatches {
       try Interruption.check()
       span = min(span, last - first)
       let ticks = first...first + span
-      let count = try source.source.parts(source.used, ticks: ticks, tables: try source.readable(tables)).rowCount
+      let count = try source.rowCount(ticks, of: tables)
       if count > rowsMax, span > 0 {
         span /= 2
         continue

@@ -35,6 +35,8 @@ final class TriggerOutput: WindowOutput {
   private let rules: EventRules
   /// Reads the stored rows of a partition in a range of ticks; nil for nested windows.
   var readRows: ((_ partition: Int, ClosedRange<Int64>) throws -> [SeriesSource.Rows])?
+  /// The ascending ordinals of the tables of a partition; nil for nested windows.
+  var findTables: ((_ partition: Int) throws -> [Int])?
 
   init(_ rules: EventRules) { self.rules = rules }
 
@@ -59,6 +61,10 @@ final class TriggerOutput: WindowOutput {
   var queriesTable: Bool { !rules.isNested }
 
   var readsEarlierWindows: Bool { rules.readsPrevious }
+
+  func tables(_ core: WindowStreamCore, of partitions: [Int]) throws -> [Int]? {
+    try findTables.map { try partitions.flatMap($0).sorted() }
+  }
 
   func storedRows(
     _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of partitions: [Int]

@@ -25,6 +25,8 @@ protocol WindowOutput: AnyObject {
   var queriesTable: Bool { get }
   /// Whether the output of a window names the one before it.
   var readsEarlierWindows: Bool { get }
+  /// The ascending ordinals of the tables with rows of some partitions; nil for all.
+  func tables(_ core: WindowStreamCore, of partitions: [Int]) throws -> [Int]?
   /// The rows of some partitions as the core knows them. The result may have rows of other partitions.
   func storedRows(
     _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of partitions: [Int]

@@ -7,9 +7,33 @@ extension WindowStreamCore {
   /// Whether a closed window is computed from the table when it changes.
   var recomputesWindows: Bool { hasIndependentResults && countsRowsAgain }
 
+  /// Whether a row that is added before a horizon only marks its windows, which the next output then computes.
+  var defersLateRows: Bool {
+    states.hasHorizons && hasIndependentResults && !countsRowsAgain && !agenda.clockRule.isForced
+      && !source.store.isVirtual && !isDetached
+  }
+
+  /// Whether a new row that is not too late is such a row.
+  func defers(_ key: RowLedger.Key, in partition: Int, earlierEnd: Int64) -> Bool {
+    key.time >= max(earlierEnd, max(ledger.expiry, states[partition][.floor] ?? .min).clampedSum(reach))
+      && !ledger.isMarked(key)
+  }
+
+  func addToSummaries(_ rows: SeriesSource.Rows, _ intake: Intake) throws {
+    guard let summaries = summaries, rows.earliestTick < summaries.end else { return }
+    if intake.ignoresExpired {
+      // Closed windows ignore these rows, but may share their slices with open ones.
+      if !summaries.book.isTumbling { self.summaries = nil }
+      return
+    }
+    let rows: SeriesSource.Rows = try filtered(rows, intake.now)
+    try summaries.book.add(rows, in: try knownPartitions(of: rows, now: 0), at: summaries.covered, now: intake.now)
+  }
+
   func evictClosedWindows() {
+    detachedRowCount = 0
     if recomputesWindows, !allowsHorizons { stored?.evictClosedWindows() } else { raiseHorizons() }
-    query.program.pool.removeUnused(besides: forEachWord)
+    if query.program.pool.removeUnused(besides: forEachWord) { summaries = nil }
     checkInvariants()
   }
 

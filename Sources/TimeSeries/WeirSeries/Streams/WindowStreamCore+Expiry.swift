@@ -192,6 +192,7 @@ extension WindowStreamCore {
     guard let final = finalWindows else { return }
     defer { finalWindows = nil }
     // Other windows have neighbours, which their output may write too.
+    if defersLateRows { return try source.afterPresentStep { try computeEarly(now: now) } }
     guard recomputesWindows else { return try computeEarly(now: now) }
     collectChanges()
     _ = agenda.changes.take { $0.start < final.firstStart(in: $0.partition) }

@@ -37,7 +37,7 @@ extension WindowStreamCore {
   // MARK: Dropping windows
 
   /// Nil unless `written` keeps the borders of long gaps. A query must not run again for an interval without a change.
-  private var borderedGaps: IntervalGaps? { output.queriesTable ? gaps : nil }
+  var borderedGaps: IntervalGaps? { output.queriesTable ? gaps : nil }
 
   /// Drops the rows before the last closed window of each partition.
   /// - Precondition: the output has been written.
@@ -95,6 +95,7 @@ extension WindowStreamCore {
   /// - Parameter candidates: the partitions that may have such rows; nil for all.
   func forgetRows(of isDropped: (_ table: Word) -> Bool, among candidates: [Int]? = nil, now: Int64) throws {
     noteSilentRemoval()
+    summaries = nil
     for partition in self.partitions { removeKeptEntries(in: partition) { isDropped($0[1]) } }
     let partitions = (candidates ?? Array(partitions)).filter { book.hasRow(in: $0, of: isDropped) }
     guard !partitions.isEmpty else { return }
@@ -148,8 +149,22 @@ extension WindowStreamCore {
   /// - Parameter deletesSilently: whether deleted rows cause no output. Evicted ones then need no window.
   /// - Returns: whether a horizon has moved.
   func lowerHorizons(for input: StreamInput, deletesSilently: Bool, now: Int64) throws -> Bool {
-    guard states.hasHorizons, safeTick > .min, let limit = threshold else { return false }
+    guard states.hasHorizons, safeTick > .min else { return false }
+    let (earliest, doubted) = try unsafeTicks(of: input, deletesSilently: deletesSilently, now: now)
+    let hasMoved = try lowerHorizons(before: earliest, now: clock.precision.ticks(ofNanoseconds: now))
+    for partition in doubted { doubtAnchor(in: partition) }
+    return hasMoved
+  }
+
+  /// - Returns: by partition, the earliest time of an input that needs an earlier anchor, and the partitions whose
+  ///   anchor may lose its rows without that.
+  func unsafeTicks(
+    of input: StreamInput, deletesSilently: Bool, now: Int64
+  ) throws -> (earliest: [Int: Int64], doubted: Set<Int>) {
+    guard let limit = threshold else { return ([:], []) }
     let tick = clock.precision.ticks(ofNanoseconds: now)
+    let isDeferring: Bool = defersLateRows && input.onlyAddsRows && Shortcut.pruning.isOn
+    let earlierEnd: Int64 = options.ignoresExpired ? .min : stored?.endOfEarlierWindows ?? .min
     var earliest: [Int: Int64] = [:]
     // A row that was counted under other values may be in any partition.
     var earliestOfAll = Int64.max
@@ -171,6 +186,7 @@ extension WindowStreamCore {
         if isIgnored, book.ignoresRow(at: time, in: partition, horizon, limit) { continue }
         if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }
         guard let horizon, time < horizon.safeTick else { continue }
+        if isDeferring, !isIgnored, defers(key, in: partition, earlierEnd: earlierEnd) { continue }
         if isDeleted, isSilent, time < horizon.firstTick, !ledger.isMarked(key) {
           doubted.insert(partition)
         } else {
@@ -181,9 +197,7 @@ extension WindowStreamCore {
     for (partition, horizon) in earliestOfAll < .max ? horizons : [:] where earliestOfAll < horizon.safeTick {
       earliest[partition] = min(earliest[partition] ?? .max, earliestOfAll)
     }
-    let hasMoved = try lowerHorizons(before: earliest, now: tick)
-    for partition in doubted { doubtAnchor(in: partition) }
-    return hasMoved
+    return (earliest, doubted)
   }
 
   /// Reads windows back, and gives a new anchor to each partition that may have lost its own. Every step that can

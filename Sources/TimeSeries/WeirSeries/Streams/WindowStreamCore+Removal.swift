@@ -70,6 +70,7 @@ extension WindowStreamCore {
   /// - Parameter newNumbers: by the old number of a partition; nil for one that is removed.
   private func renumberState(_ newNumbers: [Int?]) {
     findSafeTick()
+    summaries = nil
     recalled = recalled.renumbered { newNumbers[$0] }
     output.renumber { newNumbers[$0] }
     agenda.clockRule.renumberWindows { newNumbers[$0] }

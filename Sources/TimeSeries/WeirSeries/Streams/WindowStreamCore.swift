@@ -10,6 +10,11 @@ final class WindowStreamCore: StreamCore {
   var book: any WindowBook
   /// Windows that start before it are not in `book`: see `StoredIntervals`.
   var evictedBefore: Int64?
+  var summaries: IntervalSummaries?
+  /// See `WindowStreamCore+DistantRows`.
+  var isDetached = false
+  /// The cost of the detached books since the last flush, as a number of rows.
+  var detachedRowCount = 0
   var states = PartitionStates()
   /// One for all partitions, or one for each partition of a trigger.
   var timelines: [Timeline]
@@ -126,7 +131,10 @@ final class WindowStreamCore: StreamCore {
 
   func skipGaps(_ skips: Bool) { skipsGaps = skips }
 
-  func noteMissingRows() { book.assumeAllRows(false) }
+  func noteMissingRows() {
+    book.assumeAllRows(false)
+    summaries = nil
+  }
 
   func noteOtherTags() {
     noteMissingRows()
@@ -177,9 +185,14 @@ final class WindowStreamCore: StreamCore {
     defer { tableTicks?.note(input.inserted) }
     try restoreRemovedPartitions(for: input, now: now)
     let knownCount = book.keys.count
-    let (admitted, final) = try admit(input, now: now)
+    let rest = try takeDistantRows(of: input, now: now) { part in
+      let (admitted, final) = try admit(part, now: now)
+      if let final { try apply(admitted, sparing: final, now: now) } else { try apply(admitted, now: now) }
+      try source.afterPresentStep { try computeEarly(now: now) }
+    }
+    let (admitted, final) = try admit(rest, now: now)
     // Whether a delete still finds the rows of final windows depends on a flush.
-    if admitted.hasRows || input.deleted == nil { markShortenedWindows() }
+    if admitted.hasRows || rest.deleted == nil { markShortenedWindows() }
     if let final { try apply(admitted, sparing: final, now: now) } else { try apply(admitted, now: now) }
     firstDeletedTick = .max
     if let deleted = admitted.deleted, input.expiry > .min {
@@ -211,6 +224,7 @@ final class WindowStreamCore: StreamCore {
     // Rows of one statement do not make each other late.
     var intake = Intake(limit: threshold, now: clock.precision.ticks(ofNanoseconds: now))
     intake.partition = selected
+    if let end = summaries?.end, !input.onlyAddsRows, input.earliestTick < end { summaries = nil }
     if let deleted = input.deleted {
       var intake = intake
       if selected == nil, options.ignoresUpdates || options.ignoresExpired {
@@ -282,7 +296,11 @@ final class WindowStreamCore: StreamCore {
 
   private func add(_ rows: SeriesSource.Rows, _ intake: Intake, _ now: Int64) throws {
     output.noteAddedRows(self, rows)
-    let rows = try filtered(try withoutEvicted(rows, isRemoved: false, intake), intake.now)
+    try addToSummaries(rows, intake)
+    var rows = try filtered(try withoutEvicted(rows, isRemoved: false, intake), intake.now)
+    if defersLateRows, !intake.ignoresExpired, rows.earliestTick < safeTick, let stored {
+      rows = try stored.withoutRowsBeforeHorizons(rows, intake)
+    }
     guard rows.count > 0 else { return }
     var intake = intake
     if options.ignoresUpdates {
@@ -302,6 +320,7 @@ final class WindowStreamCore: StreamCore {
     guard !agenda.clockRule.isForced else {
       throw KernelError.unsupported("the clock closes the windows of this stream")
     }
+    summaries = nil
     let (widened, tick) = (book.widened(times), clock.precision.ticks(ofNanoseconds: now))
     try stored?.recalculate(widened, now: tick)
     let lowest = max(times.lowerBound, ledger.expiry)

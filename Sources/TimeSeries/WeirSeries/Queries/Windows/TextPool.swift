@@ -47,8 +47,10 @@ final class TextPool {
 
   /// Frees the numbers that no word refers to, if the pool has doubled since it last did. Other numbers stay valid.
   /// - Parameter forEachWord: visits all words that are in use. Their form need not be known.
-  func removeUnused(besides forEachWord: (_ keep: (Word) -> Void) -> Void) {
-    guard texts.count - unused.count >= collectedCountMin else { return }
+  /// - Returns: whether it has looked for such numbers.
+  @discardableResult
+  func removeUnused(besides forEachWord: (_ keep: (Word) -> Void) -> Void) -> Bool {
+    guard texts.count - unused.count >= collectedCountMin else { return false }
     var kept = [String](repeating: "", count: texts.count)
     func keep(_ number: Word) { if number >= 0, number < kept.count { kept[Int(number)] = texts[Int(number)] } }
     forEachWord { word in
@@ -58,6 +60,7 @@ final class TextPool {
     }
     setTexts(kept)
     collectedCountMin = max(1 << 12, 2 * (texts.count - unused.count))
+    return true
   }
 
   func text(_ number: Int64) -> String { texts[Int(number)] }

@@ -35,7 +35,25 @@ extension IntervalBook {
     return lines[partition].windowStarts.partitionPoint(where: { $0 < start })
   }
 
+  /// Nil for a window without rows.
+  func row(at start: Int64, in partition: Int) -> WindowedQuery.Row? {
+    let place: Int = place(of: start, in: partition)
+    guard place < windowCount(of: partition), case let window = window(place, of: partition), window.start == start,
+      !window.isMissing
+    else { return nil }
+    return WindowedQuery.Row(partition: partition, start: start, end: window.end, place: place)
+  }
+
   // MARK: Values
+
+  /// Whether a value of a window depends on the order of its rows, so that the states of its slices do not give it.
+  func needsRows(at start: Int64, in partition: Int) -> Bool {
+    guard let row = row(at: start, in: partition) else { return false }
+    return program.aggregates.indices.contains { aggregate in
+      var merger = SliceMerger(self, aggregate)
+      return merger.mergedState(merger.slices(of: row), in: partition).dependsOnOrder
+    }
+  }
 
   func rowCounts(of rows: [WindowedQuery.Row]) -> [Int] {
     // The slices of the previous window, which the next one may share, and the number of their rows.
@@ -194,9 +212,13 @@ private struct SliceMerger {
     if book.hasFloors, slices.contains(where: { book.slices[$0].pointee.hasFloors }) {
       return computed(slices, for: row.end)
     }
-    let state = book.isTumbling ? state(ofSlice: slices[slices.startIndex]) : merged(slices, in: row.partition)
+    let state = mergedState(slices, in: row.partition)
     let isOrdered = slices.count == 1 && !book.slices[slices[slices.startIndex]].pointee.isDisordered
     return state.hasCancelled || (!isOrdered && state.dependsOnOrder) ? computed(slices, for: .max) : state
+  }
+
+  mutating func mergedState(_ slices: ShortList.SubSequence, in partition: Int) -> AggregateAccumulator {
+    book.isTumbling ? state(ofSlice: slices[slices.startIndex]) : merged(slices, in: partition)
   }
 
   private func state(ofSlice index: Int) -> AggregateAccumulator {

@@ -37,6 +37,8 @@ final class IntervalBook: WindowBook {
   var free: [Int] = []
   /// Whether every row of the source is here, so that one that is removed need not be looked for.
   var knowsAllRows = false
+  /// False for a book that has only the states of its slices: see `IntervalSummaries`.
+  var keepsRows = true
   /// Whether rows may be in another partition than their present tags say.
   var hasMovedRows = false
   /// Whether some rows do not count in all windows over their slice.
@@ -171,6 +173,7 @@ final class IntervalBook: WindowBook {
       }
     }
     states.add(columns, number: rows.count + batchedRowCount, to: indices)
+    guard keepsRows else { return }
     batches.append((columns, indices))
     batchedRowCount += indices.count
     if indices.count < Self.batchRowsMin { writeEntries() }
