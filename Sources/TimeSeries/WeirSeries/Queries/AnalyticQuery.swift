@@ -160,7 +160,7 @@ final class AnalyticQuery {
     guard let name = part.tableName else { return false }
     let (word, table) = (name.last, name.qualifiers.first?.text)
     if table == nil {
-      if word.text.hasPrefix("_"), context.variables[word.text] == nil { return true }
+      if PseudoColumns.contains(word.text), context.variables[word.text] == nil { return true }
       if statement.partition.contains(where: { $0.aliases.first?.seriesText == word.seriesText }) { return true }
     }
     // The first step reports a name that several tables have.

@@ -19,7 +19,7 @@ struct FilledHaving {
         return try context.namesAggregate(part) && !arguments.operands.contains(where: context.namesAggregate)
       }
       guard let name = part.tableName?.last.seriesText else { return false }
-      return name.hasPrefix("_") || source.columns.contains { $0.name == name }
+      return PseudoColumns.contains(name) || source.columns.contains { $0.name == name }
     }
     let rewriter = TreeRewriter(replace: { part in
       let (name, key) = (part.seriesName?.seriesText, names.key(of: part))

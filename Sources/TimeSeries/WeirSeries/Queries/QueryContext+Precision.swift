@@ -76,8 +76,7 @@ extension SelectStatement {
     let times = Set(columns.filter { $0.type.form == .time }.map { $0.name.lowercased() })
     func showsTimes(_ part: Expression, isItem: Bool) -> Bool {
       switch part.kind {
-      // Pseudo-columns such as `_wstart` begin with an underscore.
-      case .name(let name): isItem && (name.text.hasPrefix("_") || times.contains(name.text.lowercased()))
+      case .name(let name): isItem && (PseudoColumns.contains(name.text) || times.contains(name.text.lowercased()))
       case .member(_, let member): times.contains(member.columnName?.lowercased() ?? "")
       case .star, .starOf, .select, .quotedColumn: isItem
       default: false

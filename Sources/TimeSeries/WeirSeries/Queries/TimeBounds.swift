@@ -47,7 +47,7 @@ struct TimeBounds {
     let placeholders = context.moment?.values ?? [:]
     let readsRows = collector.names.contains { name in
       let name = name.lowercased()
-      return source.columns.contains { $0.name == name } || (name.hasPrefix("_") && placeholders[name] == nil)
+      return source.columns.contains { $0.name == name } || (PseudoColumns.contains(name) && placeholders[name] == nil)
     }
     guard !readsRows, let bound = try? context.constants.bind(expression), bound.type.form != .real,
       !bound.type.form.isWide, bound.type.sessionElement == nil || bound.type.hasDate
