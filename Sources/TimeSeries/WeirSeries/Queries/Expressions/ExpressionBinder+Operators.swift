@@ -175,6 +175,13 @@ extension BinaryFloatingPoint {
   var apartFromNull: Self { self == -.greatestFiniteMagnitude ? nextUp : self }
 }
 
+extension DataType {
+  /// A number as a FLOAT or DOUBLE column takes it from any writer. The most negative one would be null.
+  static func storable(_ number: Double, isFloat: Bool) -> Double {
+    isFloat && Float(number) == -.greatestFiniteMagnitude ? Double(Float(number).apartFromNull) : number.apartFromNull
+  }
+}
+
 extension BinaryOperator {
   /// The kernel of an operator that this dialect has. Its `/` never rounds.
   var kernel: BinaryOperation { self == .divide ? .ratio : OperatorFunctions.kernel(self) ?? .ratio }

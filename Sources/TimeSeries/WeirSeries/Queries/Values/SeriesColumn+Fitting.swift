@@ -34,8 +34,7 @@ extension SeriesColumn {
     case .real:
       guard let number = text.map({ $0.withBytes(TextNumber.exact) }) ?? value.number else { throw mismatch(text) }
       guard number.isFinite, type.kind != .float || Float(number).isFinite else { throw outOfRange }
-      let isSmallestFloat = type.kind == .float && Float(number) == -.greatestFiniteMagnitude
-      return .real(isSmallestFloat ? Double(Float(number).apartFromNull) : number.apartFromNull)
+      return .real(DataType.storable(number, isFloat: type.kind == .float))
     case .decimal(let scale):
       guard let text else { return try type.normalized(value.converted(to: type.form, clock)) }
       guard let number = DecimalValue(text, scale: scale) else { throw mismatch(text) }

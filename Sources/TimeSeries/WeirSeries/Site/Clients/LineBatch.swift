@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirTables
 
 /// The points of one request in InfluxDB's line protocol, or of OpenTSDB or Prometheus, as columns.
@@ -51,7 +52,9 @@ final class LineField {
   private let nullBits: Int64
   private let isUnsigned: Bool
   /// The length of the longest string, in the unit of the type.
-  var length = 1
+  private var length = 1
+  /// The same in bytes.
+  private(set) var byteCount = 1
   /// Whether some point lacks the field.
   private(set) var isSparse = false
 
@@ -77,6 +80,29 @@ final class LineField {
     try numbers.extend(missing).initializeMemory(as: Int64.self, repeating: nullBits, count: missing)
   }
 
+  /// - Throws: `.value` for a string that is too long, or is no value of the type.
+  func append(text: TextBytes, line: Int) throws {
+    let strings = unsafeDowncast(values, to: StringVector.self)
+    guard kind != .varbinary, kind != .geometry else { return try appendNormalized(text.string, line: line) }
+    let count: Int = kind == .nchar ? text.count { $0 & 0xC0 != 0x80 } : text.count
+    guard count <= DataType.lengthMax else {
+      throw LineBatch.error(inLine: line, "the value of `\(name)` is longer than \(DataType.lengthMax)")
+    }
+    length = max(length, count)
+    byteCount = max(byteCount, text.count)
+    if text.isEmpty { try strings.appendEmptyText() } else { try strings.appendBytes(text) }
+  }
+
+  private func appendNormalized(_ text: String, line: Int) throws {
+    do {
+      let value: Scalar = try DataType(kind, length: DataType.lengthMax).normalized(.text(text))
+      let stored: String = value.letters ?? ""
+      length = max(length, kind == .geometry ? try ShapeBinary.bytes(of: stored).count : stored.utf8.count / 2 - 1)
+      byteCount = length
+      try values.append(scalar: value)
+    } catch let error as KernelError where error.kind == .value { throw LineBatch.error(inLine: line, error.text) }
+  }
+
   /// - Parameter bits: see `LineScanner.Value.bits`.
   func append(bits: Int64) throws {
     guard let element = try numbers?.extend(1) else { return }
@@ -95,9 +121,21 @@ struct LineTag {
   var scalar: Scalar {
     switch DataType(kind).form {
     case .text: .text(value)
-    case .real: Double(value).map { DataType(kind).stored(.real($0)) } ?? .null
+    case .real: Double(value).flatMap { $0.isFinite ? DataType(kind).stored(.real($0)) : nil } ?? .null
     default: Int128(value).map { Scalar(whole: $0) } ?? .null
     }
+  }
+
+  /// The bytes of a string, or those of a number in memory.
+  var bytes: [UInt8] {
+    let type: DataType = DataType(kind)
+    guard type.form != .text else { return Array(value.utf8) }
+    let number: Double = Double(value) ?? 0
+    let bits: UInt64 =
+      kind == .float
+      ? UInt64(Float(number).bitPattern)
+      : kind == .double ? number.bitPattern : UInt64(truncatingIfNeeded: Int128(value) ?? (value == "true" ? 1 : 0))
+    return (0..<type.size).map { UInt8(truncatingIfNeeded: bits >> (8 * $0)) }
   }
 }
 
@@ -108,7 +146,10 @@ final class LineSeries {
   let measurement: String
   /// Sorted by the bytes of their names.
   let tags: [LineTag]
+  /// The name that TDengine gives to its child table. Series with `,` or `=` in their tags may share it.
   let tableName: String
+  /// A name that no other set of tags has. Releases before 0.9.0 gave it to all child tables.
+  let escapedName: String
   /// The batch that has used the series last, and the indices of the measurement and the series there.
   var use = (batch: 0, measurement: 0, series: Int32(0))
   /// The ordinal of the child in a super table, until a table is dropped. The lock of the site guards it.
@@ -116,31 +157,48 @@ final class LineSeries {
 
   init(key: [UInt8], measurement: String, tags: [LineTag]) {
     (self.key, self.measurement, self.tags) = (key, measurement, tags)
-    var digest = MD5()
-    // With the escapes, no two sets of tags have the same text.
-    func add(_ text: String, after separator: String) {
-      digest.update(separator.utf8)
+    var escaped: [UInt8] = []
+    func add(_ text: String) {
       for byte in text.utf8 {
-        if ",=\\".utf8.contains(byte) { digest.update(CollectionOfOne(UInt8(ascii: "\\"))) }
-        digest.update(CollectionOfOne(byte))
+        if Self.isSeparator(byte) { escaped.append(LineScanner.backslash) }
+        escaped.append(byte)
       }
     }
-    add(measurement, after: "")
-    for tag in tags {
-      add(tag.name, after: ",")
-      add(tag.value, after: "=")
+    add(measurement)
+    var plain: [UInt8] = Array(measurement.utf8)
+    for (tag, ordered) in zip(tags, Self.withoutRegardToCase(tags)) {
+      escaped += ",".utf8
+      add(tag.name)
+      escaped += "=".utf8
+      add(tag.value)
+      plain += ",\(ordered.name)=".utf8
+      plain += ordered.bytes
     }
-    let sum = digest.finish()
-    let halves = [sum.high, sum.low].map { String($0, radix: 16) }
-    tableName = "t_" + halves.map { String(repeating: "0", count: 16 - $0.utf8.count) + $0 }.joined()
+    escapedName = Self.name(of: escaped)
+    // TDengine has no such name for the labels of Prometheus.
+    tableName = plain == escaped || tags.first?.kind == .json ? escapedName : Self.name(of: plain)
   }
 
-  /// The name of the child table.
-  /// - Parameter key: see `LineBatch.tableNameKey`.
-  func tableName(key: String?) -> String {
-    guard let key, let tag = tags.first(where: { $0.name == key }) else { return tableName }
-    return Self.withoutDots(tag.value)
+  static func isSeparator(_ byte: UInt8) -> Bool {
+    byte == UInt8(ascii: ",") || byte == UInt8(ascii: "=") || byte == LineScanner.backslash
   }
+
+  private static func withoutRegardToCase(_ tags: [LineTag]) -> [LineTag] {
+    func isCapital(_ byte: UInt8) -> Bool { byte &- UInt8(ascii: "A") < 26 }
+    guard tags.contains(where: { $0.name.utf8.contains(where: isCapital) }) else { return tags }
+    let names: [[UInt8]] = tags.map { $0.name.utf8.map { isCapital($0) ? $0 | 0x20 : $0 } }
+    return tags.indices.sorted { names[$0].lexicographicallyPrecedes(names[$1]) }.map { tags[$0] }
+  }
+
+  private static func name(of text: [UInt8]) -> String {
+    var digest = MD5()
+    digest.update(text)
+    let sum = digest.finish()
+    return "t_" + NoticeFormat.hexDigits(sum.high, sum.low)
+  }
+
+  /// A further name, for a series whose other names are those of other series.
+  var spareName: String { Self.name(of: Array(escapedName.utf8)) }
 
   static func withoutDots(_ name: String) -> String {
     String(decoding: name.utf8.map { $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)

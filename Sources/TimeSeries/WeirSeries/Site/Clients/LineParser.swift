@@ -1,6 +1,7 @@
 import CKernels
 import WeirAnalytics
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 /// Parses InfluxDB's line protocol: `measurement[,tag=value]... field=value[,field=value]... [timestamp]`.
@@ -39,9 +40,12 @@ package final class LineParser {
 
   /// - Parameters:
   ///   - unit: the nanoseconds in the unit of timestamps.
-  ///   - now: the time of lines without a timestamp, in nanoseconds.
+  ///   - now: the time of the first line without a timestamp, in nanoseconds. Each further one is a nanosecond later.
+  ///   - target: the database that will get the points. It decides what two backslashes mean in its older series.
   /// - Throws: `.value` with the number of the first invalid line.
-  package func parse(_ text: [UInt8], unit: Int64, now: Int64) throws -> LineBatch {
+  package func parse(
+    _ text: [UInt8], unit: Int64, now: Int64, for target: (database: String, session: SessionContext)? = nil
+  ) throws -> LineBatch {
     if knownBytes > Self.knownBytesMax {
       (all, known, successors) = ([], [:], [])
       (previous, knownBytes) = (0, 0)
@@ -50,14 +54,21 @@ package final class LineParser {
     // Every scan stops at a newline, so none needs to compare with the end.
     let text = text.last == LineScanner.newline ? text : text + [LineScanner.newline]
     var (batch, indices) = (LineBatch(), [ByteKey: Int]())
+    var (escapes, arrival) = (FormerEscapes(unit: unit, target: target), now)
+    let hasBackslash: Bool = text.withUnsafeBufferPointer { text in
+      text.baseAddress.flatMap { memchr($0, Int32(LineScanner.backslash), text.count) } != nil
+    }
     try LineScanner.scanning(text) { scanner in
       while scanner.beginLine() {
         try Interruption.check(atRow: scanner.line)
-        let series = try series(try scanner.seriesKey(), &scanner)
+        let series =
+          try (hasBackslash ? escapes.readSeries(&scanner) : nil) ?? series(try scanner.seriesKey(), &scanner)
         if series.use.batch != batchNumber { add(series, to: &batch, &indices, line: scanner.line) }
         let measurement = batch.measurements[series.use.measurement]
         try readFields(&scanner, into: measurement)
-        measurement.times.append(try scanner.timestamp(unit: unit) ?? now)
+        let time: Int64? = try scanner.timestamp(unit: unit)
+        measurement.times.append(time ?? arrival)
+        if time == nil { arrival += 1 }
         measurement.owners.append(series.use.series)
       }
     }
@@ -102,26 +113,9 @@ package final class LineParser {
   }
 
   private func newSeries(_ key: TextBytes, _ scanner: LineScanner) throws -> LineSeries {
-    var parts = scanner.restarted(at: key)
-    let name = LineScanner.unescaped(parts.word(endsAtEquals: false), escaping: ", ").map {
-      $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0
-    }
-    guard !name.isEmpty else { throw scanner.error("a measurement is expected") }
-    var tags: [LineTag] = []
-    while parts.take(",") {
-      let name = try parts.name(of: parts.word(endsAtEquals: true), "tag")
-      let value = parts.take("=") ? LineScanner.unescaped(parts.word(endsAtEquals: false), escaping: ", =") : []
-      guard !value.isEmpty else { throw scanner.error("the tag `\(name)` has no value") }
-      guard tags.count < LineBatch.tagsMax else { throw scanner.error("a line has \(LineBatch.tagsMax) tags at most") }
-      tags.append(LineTag(name: name, value: ForeignBytes.text(value)))
-    }
-    tags.sortInline { $0.name.bytesPrecede($1.name) }
-    for (first, second) in zip(tags, tags.dropFirst()) where first.name == second.name {
-      throw scanner.error("the tag `\(first.name)` occurs twice")
-    }
-    let series = LineSeries(key: Array(key), measurement: ForeignBytes.text(name), tags: tags)
+    let series = try scanner.series(key)
     let steps = knownBytes / Self.knownBytesMax
-    knownBytes += 2 * key.count + (1 + tags.count) * Self.seriesBytes
+    knownBytes += 2 * key.count + (1 + series.tags.count) * Self.seriesBytes
     guard knownBytes / Self.knownBytesMax == steps || SystemMemory.holds(4 * Self.knownBytesMax) else {
       throw KernelError.memory("the series of the request do not fit into memory")
     }
@@ -161,7 +155,7 @@ package final class LineParser {
   private func fieldIndex(
     _ key: TextBytes, _ kind: DataType.Kind, in measurement: LineMeasurement, _ scanner: LineScanner
   ) throws -> Int {
-    let plain = LineScanner.unescaped(key, escaping: ", =")
+    let plain = scanner.plain(key)
     if let index = measurement.fieldIndices[plain] { return index }
     guard measurement.fields.count < LineBatch.fieldsMax else {
       throw scanner.error("a measurement has \(LineBatch.fieldsMax) fields at most")
@@ -173,15 +167,7 @@ package final class LineParser {
   }
 
   private func append(_ written: TextBytes, to field: LineField, _ scanner: LineScanner) throws {
-    let strings = unsafeDowncast(field.values, to: StringVector.self)
-    func append(_ text: TextBytes) throws {
-      let length = field.kind == .nchar ? text.count { $0 & 0xC0 != 0x80 } : text.count
-      guard length <= DataType.lengthMax else {
-        throw scanner.error("the value of `\(field.name)` is longer than \(DataType.lengthMax)")
-      }
-      field.length = max(field.length, length)
-      if text.isEmpty { try strings.appendEmptyText() } else { try strings.appendBytes(text) }
-    }
+    func append(_ text: TextBytes) throws { try field.append(text: text, line: scanner.line) }
     guard written.contains(LineScanner.backslash) else { return try ForeignBytes.withText(of: written, append) }
     try LineScanner.unescaped(written, escaping: "\"\\").withUnsafeBufferPointer {
       try ForeignBytes.withText(of: $0, append)

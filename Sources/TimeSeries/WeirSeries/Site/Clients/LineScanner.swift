@@ -6,7 +6,7 @@ import WeirTables
 struct LineScanner {
   struct Value {
     let kind: DataType.Kind
-    /// An integer, or the bit pattern of a DOUBLE or a BIGINT UNSIGNED.
+    /// An integer, or the bit pattern of a DOUBLE or a BIGINT UNSIGNED. A number that is not finite is infinite.
     var bits: Int64 = 0
     /// A string without its quotes, with its escapes.
     var text: TextBytes?
@@ -17,6 +17,8 @@ struct LineScanner {
   private let powers: UnsafePointer<Double>
   /// The number of the current line, from 1.
   private(set) var line = 0
+  /// Whether two backslashes in a name are one. Releases before 0.9.0 kept both, and let the second one escape.
+  var pairsBackslashes = true
 
   static let newline = UInt8(ascii: "\n")
   static let backslash = UInt8(ascii: "\\")
@@ -39,6 +41,16 @@ struct LineScanner {
     var scanner = self
     scanner.position = token.baseAddress ?? position
     return scanner
+  }
+
+  /// Whether the rest of the line has two backslashes in a row.
+  var hasBackslashPair: Bool {
+    var next = position
+    while next.pointee != Self.newline {
+      if next.pointee == Self.backslash, next[1] == Self.backslash { return true }
+      next += 1
+    }
+    return false
   }
 
   func error(_ text: String) -> KernelError { LineBatch.error(inLine: line, text) }
@@ -70,12 +82,14 @@ struct LineScanner {
 
   // MARK: Names
 
+  private func isPaired(_ byte: UInt8) -> Bool { byte == Self.backslash && pairsBackslashes }
+
   /// Reads the measurement and the tags, and the blanks after them.
   mutating func seriesKey() throws -> TextBytes {
     let start = position
     var next = start
     while next.pointee != Self.newline, next.pointee != UInt8(ascii: " ") {
-      next += next.pointee == Self.backslash && next[1] == UInt8(ascii: " ") ? 2 : 1
+      next += next.pointee == Self.backslash && (next[1] == UInt8(ascii: " ") || isPaired(next[1])) ? 2 : 1
     }
     position = next
     skipBlanks()
@@ -92,7 +106,7 @@ struct LineScanner {
     let start = position
     var next = start
     while next.pointee != Self.newline, !isSeparator(next.pointee) {
-      next += next.pointee == Self.backslash && isSeparator(next[1]) ? 2 : 1
+      next += next.pointee == Self.backslash && (isSeparator(next[1]) || isPaired(next[1])) ? 2 : 1
     }
     position = next
     return TextBytes(start: start, count: next - start)
@@ -110,15 +124,43 @@ struct LineScanner {
     return result
   }
 
+  /// A name or the value of a tag without its escapes. A measurement has no escape for `=`.
+  func plain(_ word: TextBytes, isMeasurement: Bool = false) -> [UInt8] {
+    Self.unescaped(word, escaping: (isMeasurement ? ", " : ", =") + (pairsBackslashes ? "\\" : ""))
+  }
+
   /// The name of a column from the key of a tag or field.
   func name(of key: TextBytes, _ role: String) throws -> String {
-    let bytes = Self.unescaped(key, escaping: ", =")
+    let bytes = plain(key)
     guard (1...LineBatch.keyBytesMax).contains(bytes.count) else {
       throw error("the name of a \(role) has 1 to \(LineBatch.keyBytesMax) bytes")
     }
     let name = ForeignBytes.text(bytes)
-    guard name != SeriesSource.tableName else { throw error("a \(role) cannot be called `\(name)`") }
+    // `LinePlan` knows whether a tag names the table.
+    guard name != SeriesSource.tableName || role == "tag" else { throw error("a \(role) cannot be called `\(name)`") }
     return name
+  }
+
+  /// The series of a result of `seriesKey`.
+  func series(_ key: TextBytes) throws -> LineSeries {
+    var parts = restarted(at: key)
+    let name = plain(parts.word(endsAtEquals: false), isMeasurement: true).map {
+      $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0
+    }
+    guard !name.isEmpty else { throw error("a measurement is expected") }
+    var tags: [LineTag] = []
+    while parts.take(",") {
+      let name = try parts.name(of: parts.word(endsAtEquals: true), "tag")
+      let value = parts.take("=") ? plain(parts.word(endsAtEquals: false)) : []
+      guard !value.isEmpty else { throw error("the tag `\(name)` has no value") }
+      guard tags.count < LineBatch.tagsMax else { throw error("a line has \(LineBatch.tagsMax) tags at most") }
+      tags.append(LineTag(name: name, value: ForeignBytes.text(value)))
+    }
+    tags.sortInline { $0.name.bytesPrecede($1.name) }
+    for (first, second) in zip(tags, tags.dropFirst()) where first.name == second.name {
+      throw error("the tag `\(first.name)` occurs twice")
+    }
+    return LineSeries(key: Array(key), measurement: ForeignBytes.text(name), tags: tags)
   }
 
   // MARK: Values
@@ -132,17 +174,34 @@ struct LineScanner {
     if let (number, next) = NumberScan.double(position, powers) {
       if Self.endsToken(next.pointee) {
         position = next
-        return Value(kind: .double, bits: Int64(bitPattern: number.bitPattern))
+        return Value(kind: .double, bits: Int64(bitPattern: number.apartFromNull.bitPattern))
       }
     }
     if take("\"") { return Value(kind: .varchar, text: try string()) }
-    if isAt("L") || isAt("l"), position[1] == UInt8(ascii: "\"") {
+    if !isAt("\n"), position[1] == UInt8(ascii: "\""), let kind = Self.stringKinds[position.pointee | 0x20] {
       position += 2
-      return Value(kind: .nchar, text: try string())
+      return Value(kind: kind, text: try string())
     }
     let token = token()
-    guard let value = try Self.truth(token) ?? number(token) else { throw error("\(Self.quoted(token)) is no value") }
+    guard let value = try Self.truth(token) ?? number(token) ?? Self.notFinite(token) else {
+      throw error("\(Self.quoted(token)) is no value")
+    }
     return value
+  }
+
+  /// By the small letter before the quote.
+  private static let stringKinds: [UInt8: DataType.Kind] = [
+    UInt8(ascii: "l"): .nchar, UInt8(ascii: "b"): .varbinary, UInt8(ascii: "g"): .geometry,
+  ]
+
+  /// `nan` or `inf`, also with a sign and with the suffix `f32` or `f64`.
+  private static func notFinite(_ token: TextBytes) -> Value? {
+    var word: Substring = String(decoding: token, as: UTF8.self).lowercased()[...]
+    if word.first == "+" || word.first == "-" { word = word.dropFirst() }
+    let kind: DataType.Kind = word.hasSuffix("f32") ? .float : .double
+    if word.hasSuffix("f32") || word.hasSuffix("f64") { word = word.dropLast(3) }
+    guard ["nan", "inf", "infinity"].contains(word) else { return nil }
+    return Value(kind: kind, bits: Int64(bitPattern: Double.infinity.bitPattern))
   }
 
   private mutating func token() -> TextBytes {
@@ -186,8 +245,8 @@ struct LineScanner {
       guard width >= 32, digits.allSatisfy({ $0 >= UInt8(ascii: "+") }), let number = NumberScan.slowDouble(digits)
       else { return nil }
       let type = DataType(width == 32 ? .float : .double)
-      guard width == 32 ? Float(number).isFinite : number.isFinite else { throw outOfRange(token, type) }
-      return Value(kind: type.kind, bits: Int64(bitPattern: number.bitPattern))
+      guard width == 64 || Float(number).isFinite else { throw outOfRange(token, type) }
+      return Value(kind: type.kind, bits: Int64(bitPattern: DataType.storable(number, isFloat: width == 32).bitPattern))
     }
     guard letter == UInt8(ascii: "i") || letter == UInt8(ascii: "u") else { return nil }
     let type = DataType(.integer(bytes: Int(width / 8), isSigned: letter == UInt8(ascii: "i")))
@@ -221,7 +280,7 @@ struct LineScanner {
   }
 
   /// Reads the rest of the line.
-  /// - Returns: nanoseconds since 1970; nil for a line without a timestamp.
+  /// - Returns: nanoseconds since 1970; nil for a line without a timestamp, or with 0.
   mutating func timestamp(unit: Int64) throws -> Int64? {
     skipBlanks()
     if take("\n") { return nil }
@@ -233,6 +292,6 @@ struct LineScanner {
     guard !overflows, time >= 0, time <= TimePrecision.nanoseconds.ticksMax else {
       throw error("the timestamp \(count) is not between 1970 and 2199; check the precision")
     }
-    return time
+    return time == 0 ? nil : time
   }
 }

@@ -45,7 +45,7 @@ private struct LinePlan {
   private var changes: [SchemaChange] = []
   /// For each series the ordinal of its child, or `-1 - index` in `newSeries`.
   private var ordinals: [Int32] = []
-  private var newSeries: [LineSeries] = []
+  private var newSeries: [(series: LineSeries, name: String)] = []
 
   init(_ measurement: LineMeasurement, of batch: LineBatch, in database: SeriesDatabase?, dropCount: Int) throws {
     let family = database?.superTable(measurement.name)
@@ -63,8 +63,13 @@ private struct LinePlan {
       throw LineBatch.error(inLine: measurement.line, "a measurement has \(SeriesDatabase.nameLengthMax) bytes at most")
     }
     try findChildren(of: family, in: database, dropCount: dropCount)
+    if tags.isEmpty {
+      let tag = SeriesColumn(name: LineBatch.nullTag, type: DataType(.nchar, length: 1))
+      try require(tag, bytes: 0, isTag: true, line: measurement.line)
+    }
     for field in measurement.fields {
-      try require(SeriesColumn(name: field.name, type: field.type), isTag: false, line: field.line)
+      let column = SeriesColumn(name: field.name, type: field.type)
+      try require(column, bytes: field.byteCount, isTag: false, line: field.line)
     }
     if family?.hasSecondKey == true, field(named: columns[1].name)?.values.hasNull != false {
       throw LineBatch.error(inLine: measurement.line, "each line needs `\(columns[1].name)`, which belongs to the key")
@@ -78,6 +83,7 @@ private struct LinePlan {
   private mutating func findChildren(of family: SuperTable?, in database: SeriesDatabase?, dropCount: Int) throws {
     // Lines may write the same tags in several orders.
     var planned: [String: Int32] = [:]
+    var plannedNames: Set<String> = []
     ordinals.reserveCapacity(measurement.series.count)
     let identity = tableNameKey == nil ? family.map(ObjectIdentifier.init) : nil
     for (series, line) in measurement.series {
@@ -86,22 +92,55 @@ private struct LinePlan {
         ordinals.append(child.ordinal)
         continue
       }
-      let name = series.tableName(key: tableNameKey)
-      if let ordinal = try family?.ordinal(of: name).map({ Int32($0) }) ?? planned[name] {
+      let given: String? = series.tags.first { $0.name == tableNameKey }.map { LineSeries.withoutDots($0.value) }
+      let known: Int? = try family.flatMap { family -> Int? in
+        guard let given else { return try Self.child(of: series, in: family) }
+        return try family.ordinal(of: given)
+      }
+      if let ordinal = known.map({ Int32($0) }) ?? planned[given ?? series.escapedName] {
         if let identity, ordinal >= 0 { series.child = (identity, dropCount, ordinal) }
         ordinals.append(ordinal)
         continue
       }
+      let name: String =
+        try given ?? [series.tableName, series.escapedName].first { name in
+          try !plannedNames.contains(name) && family?.ordinal(of: name) == nil
+        } ?? series.spareName
       guard database?.hasTable(name) != true, (1...SeriesDatabase.nameLengthMax).contains(name.utf8.count) else {
         throw LineBatch.error(inLine: line, "`\(name.prefix(200))` is no child of `\(measurement.name)`")
       }
-      for tag in series.tags.isEmpty ? [LineTag(name: LineBatch.nullTag, value: "")] : series.tags {
-        try require(SeriesColumn(name: tag.name, type: type(of: tag)), isTag: true, line: line)
+      for tag in series.tags where tag.name != SeriesSource.tableName || tag.name != tableNameKey {
+        guard tag.name != SeriesSource.tableName else {
+          throw LineBatch.error(inLine: line, "a tag cannot be called `\(tag.name)`")
+        }
+        let column = SeriesColumn(name: tag.name, type: type(of: tag))
+        try require(column, bytes: tag.value.utf8.count, isTag: true, line: line)
       }
-      newSeries.append(series)
-      planned[name] = -Int32(newSeries.count)
+      newSeries.append((series, name))
+      plannedNames.insert(name)
+      planned[given ?? series.escapedName] = -Int32(newSeries.count)
       ordinals.append(-Int32(newSeries.count))
     }
+  }
+
+  /// The ordinal of the child that has one of the names of a series, unless its tags give that name to another series.
+  private static func child(of series: LineSeries, in family: SuperTable) throws -> Int? {
+    var isTaken: Bool = false
+    for name in [series.escapedName, series.tableName] {
+      guard let ordinal = try family.ordinal(of: name), let values = family.members[ordinal]?.tags else { continue }
+      let texts: [String] = values.compactMap(\.letters) + family.tags.map(\.name)
+      guard
+        series.tableName != series.escapedName
+          || texts.contains(where: { $0.utf8.contains(where: LineSeries.isSeparator) })
+      else { return ordinal }
+      let tags: [LineTag] = zip(family.tags, values).compactMap { tag, value in
+        value.letters.map { LineTag(name: tag.name, value: $0, kind: tag.type.kind) }
+      }
+      let own = LineSeries(key: [], measurement: family.name, tags: tags.sorted { $0.name.bytesPrecede($1.name) })
+      if own.escapedName == series.escapedName || ![own.escapedName, own.tableName].contains(name) { return ordinal }
+      isTaken = true
+    }
+    return isTaken ? try family.ordinal(of: series.spareName) : nil
   }
 
   /// A string takes the kind of string that the super table has for its tag.
@@ -116,8 +155,7 @@ private struct LinePlan {
   static func requireDifferentTables(_ plans: [LinePlan]) throws {
     var names = Set(plans.map(\.measurement.name))
     for plan in plans {
-      for series in plan.newSeries {
-        let name = series.tableName(key: plan.tableNameKey)
+      for (_, name) in plan.newSeries {
         guard !names.insert(name).inserted else { continue }
         throw LineBatch.error(inLine: plan.measurement.line, "`\(name)` is no child of `\(plan.measurement.name)`")
       }
@@ -125,9 +163,13 @@ private struct LinePlan {
   }
 
   /// Adds a column or tag, or widens the one of its name.
-  private mutating func require(_ column: SeriesColumn, isTag: Bool, line: Int) throws {
+  /// - Parameter bytes: of its longest string. A new length is the next greater power of two, as in TDengine.
+  private mutating func require(_ needed: SeriesColumn, bytes: Int, isTag: Bool, line: Int) throws {
+    let room: Int = min(1 << (Int.bitWidth - bytes.leadingZeroBitCount), DataType.lengthMax)
+    let hasLength: Bool = [.varchar, .nchar, .varbinary, .geometry].contains(needed.type.kind)
+    let column = hasLength ? SeriesColumn(name: needed.name, type: DataType(needed.type.kind, length: room)) : needed
     func error(_ text: String) -> KernelError { LineBatch.error(inLine: line, "`\(column.name)` \(text)") }
-    guard column.type.length <= DataType.lengthMax else { throw error("is longer than \(DataType.lengthMax)") }
+    guard needed.type.length <= DataType.lengthMax else { throw error("is longer than \(DataType.lengthMax)") }
     let count = isTag ? tags.count : columns.count
     guard let index = (isTag ? tags : columns).index(of: column.name) else {
       guard (isTag ? columns : tags).index(of: column.name) == nil else { throw error("is both a field and a tag") }
@@ -142,9 +184,9 @@ private struct LinePlan {
     }
     let old = (isTag ? tags : columns)[index].type
     guard old.kind == column.type.kind else {
-      throw error("is \(column.type.name) here and \(old.name) in the table `\(measurement.name)`")
+      throw error("is \(needed.type.name) here and \(old.name) in the table `\(measurement.name)`")
     }
-    guard column.type.length > old.length else { return }
+    guard needed.type.length > old.length else { return }
     if isTag { tags[index] = column } else { columns[index] = column }
     changes.append(SchemaChange(operation: .changeType, isTag: isTag, index: index, column: column))
   }
@@ -166,14 +208,28 @@ private struct LinePlan {
       try field(named: column.name).map { try column.stored($0.values, precision) }
         ?? column.type.storage(precision).nulls(count: count)
     }
-    let children = newSeries.map { series in
+    let children = newSeries.map { series, name in
       let values = tags.map { tag in series.tags.first { $0.name == tag.name }?.scalar ?? .null }
-      return InsertPart.NewChild(name: series.tableName(key: tableNameKey), tags: values)
+      return InsertPart.NewChild(name: name, tags: values)
     }
     let part = InsertPart(
       NewRows(columns: [try precision.stored(ticks)] + values), of: family, newChildren: children,
       tables: measurement.owners.map { ordinals[Int($0)] })
     let lacksFields = measurement.fields.count < values.count || measurement.fields.contains(where: \.isSparse)
-    return lacksFields ? try part.mergingPoints() : [part]
+    let parts: [InsertPart] = lacksFields ? try part.mergingPoints() : [part]
+    // A null would have counted as a field that its line does not name.
+    for column in parts.flatMap(\.rows.columns) {
+      if column.type == .double { Self.replaceInfinities(in: column, by: Double.null) }
+      if column.type == .float { Self.replaceInfinities(in: column, by: Float.null) }
+    }
+    return parts
+  }
+
+  /// - Precondition: nothing but the batch has the column.
+  private static func replaceInfinities<Number: BinaryFloatingPoint & BitwiseCopyable>(
+    in column: Vector, by null: Number
+  ) {
+    let numbers = column.pointer(Number.self)
+    for row in 0..<column.count where numbers[row].isInfinite { numbers[row] = null }
   }
 }

@@ -5,8 +5,8 @@ import WeirTables
 /// Parses OpenTSDB's two formats. A metric is a super table with the columns `_ts` and `_value`.
 package struct OpenTSDBParser {
   private var builder = PointBuilder()
-  /// The time of points with the timestamp 0, in nanoseconds.
-  private let now: Int64
+  /// The time of the next point with the timestamp 0, in nanoseconds.
+  private var now: Int64
   /// The number of the current line or point, from 1.
   private var line = 0
 
@@ -71,13 +71,14 @@ package struct OpenTSDBParser {
     guard let metric = point.member("metric")?.text, let written = point.member("timestamp"),
       let value = point.member("value"), case .object(let members)? = point.member("tags"), !members.isEmpty
     else { throw error("a point has `metric`, `timestamp`, `value` and at least one of `tags`") }
-    let digits = (written.member("value") ?? written).number ?? ""
+    let digits = Self.withoutFraction((written.member("value") ?? written).number ?? "")
     let tags = try members.map { member in
       let (kind, scalar) = try self.value(member.value)
       let text = scalar.converted(to: .text, SeriesClock(precision: .nanoseconds, zone: .utc)).letters
       return LineTag(name: member.name, value: text ?? "", kind: kind)
     }
-    try add(metric, try time(digits, unit: written.member("type")?.text), try self.value(value), tags)
+    let time = try time(digits, unit: written.member("type")?.text)
+    try add(metric, time, try self.value(value), tags)
   }
 
   /// A plain value, or `{"value": 1, "type": "i32"}`.
@@ -87,9 +88,18 @@ package struct OpenTSDBParser {
     case (.bool(let truth), nil), (.bool(let truth), "bool"): return (.bool, .integer(truth ? 1 : 0))
     case (.string(let text), nil), (.string(let text), "binary"): return (.varchar, .text(text))
     case (.string(let text), "nchar"): return (.nchar, .text(text))
-    case (.number(let digits), _): return try value(Array((digits + (Self.suffixes[type ?? ""] ?? type ?? "")).utf8))
+    case (.number(let digits), _):
+      let suffix: String = Self.suffixes[type ?? ""] ?? type ?? ""
+      let isWhole: Bool = suffix.hasPrefix("i") || suffix.hasPrefix("u")
+      return try value(Array(((isWhole ? Self.withoutFraction(digits) : digits) + suffix).utf8))
     default: throw error("a value is a number, a string, true or false, or an object with `value` and `type`")
     }
+  }
+
+  /// JSON has one type of number, so a writer may give an integer a fraction. TDengine cuts it off.
+  private static func withoutFraction(_ digits: String) -> String {
+    guard digits.utf8.contains(where: ".eE".utf8.contains) else { return digits }
+    return Double(digits).flatMap { Int64(exactly: $0.rounded(.towardZero)) }.map { String($0) } ?? digits
   }
 
   private static let suffixes = [
@@ -97,12 +107,14 @@ package struct OpenTSDBParser {
   ]
 
   /// - Parameter unit: nil for seconds with up to 10 digits, and milliseconds with 13.
-  private func time(_ digits: String, unit: String?) throws -> Int64 {
+  private mutating func time(_ digits: String, unit: String?) throws -> Int64 {
     let name = unit?.lowercased() ?? (digits.utf8.count <= 10 ? "s" : digits.utf8.count == 13 ? "ms" : nil)
     guard let count = Int64(digits), let factor = name.flatMap(LineParser.nanoseconds),
       (0...TimePrecision.nanoseconds.ticksMax / factor).contains(count)
     else { throw error("`\(digits.prefix(40))` is not a timestamp: 10 digits count seconds, and 13 milliseconds") }
-    return count == 0 ? now : count * factor
+    guard count == 0 else { return count * factor }
+    now += 1
+    return now - 1
   }
 
   private mutating func add(_ metric: String, _ time: Int64, _ value: Value, _ tags: [LineTag]) throws {
@@ -111,7 +123,7 @@ package struct OpenTSDBParser {
       throw error("a point has a metric and \(LineBatch.tagsMax) tags at most")
     }
     for (index, tag) in tags.enumerated() {
-      guard (1...LineBatch.keyBytesMax).contains(tag.name.utf8.count), tag.name != SeriesSource.tableName,
+      guard (1...LineBatch.keyBytesMax).contains(tag.name.utf8.count),
         index == 0 || tags[index - 1].name != tag.name
       else { throw error("`\(tag.name.prefix(80))` is not a name for a tag, or occurs twice") }
     }

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// Collects points that have one field each, as OpenTSDB and Prometheus send them.
@@ -26,16 +27,17 @@ struct PointBuilder {
     guard field.kind == kind else {
       throw LineBatch.error(inLine: line, "the value is \(DataType(kind).name) here and \(field.type.name) before")
     }
-    let index = seriesIndices[series.tableName] ?? Int32(measurement.series.count)
+    let index = seriesIndices[series.escapedName] ?? Int32(measurement.series.count)
     if index == measurement.series.count {
-      seriesIndices[series.tableName] = index
+      seriesIndices[series.escapedName] = index
       measurement.series.append((series, line))
     }
     for (time, value) in points {
-      if case .text(let text) = value {
-        field.length = max(field.length, kind == .nchar ? text.unicodeScalars.count : text.utf8.count)
+      if case .text(var text) = value {
+        try text.withUTF8 { try field.append(text: $0, line: line) }
+      } else {
+        try field.values.append(scalar: value)
       }
-      try field.values.append(scalar: value)
       measurement.times.append(time)
       measurement.owners.append(index)
     }
