@@ -142,8 +142,9 @@ final class RestStatements {
       throw RestFailure("\(Self.waitingBytesMax >> 20) MiB of parameters are bound: execute the statements first")
     }
     let names = block.tableNames.isEmpty ? handle.tableName.map { [$0] } ?? [] : block.tableNames
-    handle.batches.append(
-      BoundRows(tableNames: names, rowCounts: block.rowCounts, tags: handle.tags, columns: block.columns))
+    var rows = BoundRows(tableNames: names, rowCounts: block.rowCounts, tags: handle.tags, columns: block.columns)
+    rows.details = block.details
+    handle.batches.append(rows)
     // A vector has some memory of its own, however short it is.
     let size = request.byteCount + 128 * (block.columns.count + 1)
     handle.byteCount += size
@@ -169,7 +170,10 @@ final class RestStatements {
       }
     }
     let result = try session.remote.perform { context in
-      try statement.binding(batches.last?.columns ?? [], in: context) { try session.run($0) { $0 } }
+      let codes: [Int?] = batches.last?.details.map(\.typeCode) ?? []
+      return try statement.binding(batches.last?.columns ?? [], typeCodes: codes, in: context) {
+        try session.run($0) { $0 }
+      }
     }
     handle.result = result
     return if case .update(let count) = result { count } else { 0 }

@@ -12,6 +12,8 @@ package struct ParameterBlock {
   package private(set) var tags: [Vector] = []
   /// Each has the rows of all tables.
   package private(set) var columns: [Vector] = []
+  /// For each column: the null rows that keep their stored value, and the code of the type of its numbers.
+  package private(set) var details: [(keptRows: [Int], typeCode: Int?)] = []
 
   private static let columnsMax = 4096
 
@@ -33,11 +35,14 @@ package struct ParameterBlock {
       guard !read.rowCounts.contains(0) else { throw KernelError.shape("a tag has no value") }
       // The Node.js connector repeats the tags for each row of a table. TDengine takes the first.
       let starts = read.rowCounts.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1) }
-      tags = starts.last == tableCount ? read.columns : try read.columns.map { try $0.gather(starts.dropLast()) }
+      tags = try read.columns.map { try $0.finish() }
+      if starts.last != tableCount { tags = try tags.map { try $0.gather(starts.dropLast()) } }
     }
     if columnsOffset > 0, columnCount > 0 {
       let reader = try header.starting(at: columnsOffset)
-      (columns, rowCounts) = try Self.columns(reader, count: columnCount, tableCount: tableCount)
+      let read = try Self.columns(reader, count: columnCount, tableCount: tableCount)
+      rowCounts = read.rowCounts
+      for column in read.columns { try add(column) }
     }
   }
 
@@ -49,14 +54,19 @@ package struct ParameterBlock {
     let (rowCount, _, count) = (try header.uint32(), try header.uint32(), try header.uint32())
     guard count <= Self.columnsMax else { throw KernelError.value("the block has too many columns") }
     var reader = try header.starting(at: try header.uint32())
-    columns = try (0..<count).map { _ in
+    for _ in 0..<count {
       let column = ParameterColumn()
       guard try Self.append(&reader, to: column) == rowCount else {
         throw KernelError.shape("the parameters have different numbers of values")
       }
-      return try column.finish()
+      try add(column)
     }
     rowCounts = [count == 0 ? 0 : rowCount]
+  }
+
+  private mutating func add(_ column: ParameterColumn) throws {
+    columns.append(try column.finish())
+    details.append((column.keptRows, column.boundType.map { Int($0.rawValue) }))
   }
 
   /// Takes the names and tags out of the columns. Rows with the same name in a row become one table.
@@ -71,7 +81,9 @@ package struct ParameterBlock {
     }
     rowCounts = zip(starts, starts.dropFirst() + [rowCount]).map { $1 - $0 }
     tags = try tagIndices.map { try columns[$0].gather(starts) }
-    columns = columns.indices.filter { $0 != nameIndex && !tagIndices.contains($0) }.map { columns[$0] }
+    let others: [Int] = columns.indices.filter { $0 != nameIndex && !tagIndices.contains($0) }
+    columns = others.map { columns[$0] }
+    details = others.map { details[$0] }
   }
 
   private static func names(_ reader: MessageReader, count: Int) throws -> [String] {
@@ -85,7 +97,7 @@ package struct ParameterBlock {
 
   private static func columns(
     _ reader: MessageReader, count: Int, tableCount: Int
-  ) throws -> (columns: [Vector], rowCounts: [Int]) {
+  ) throws -> (columns: [ParameterColumn], rowCounts: [Int]) {
     var reader = reader
     // The lengths of the tables follow from those of their columns.
     _ = try reader.run(4 * tableCount)
@@ -104,7 +116,7 @@ package struct ParameterBlock {
         }
       }
     }
-    return (try columns.map { try $0.finish() }, rowCounts)
+    return (columns, rowCounts)
   }
 
   /// Reads the values of one column of one table.
@@ -116,6 +128,7 @@ package struct ParameterBlock {
     let nulls = try reader.run(count)
     var lengths = try reader.uint8() == 0 ? nil : MessageReader(try reader.run(4 * count))
     var data = MessageReader(try reader.run(try reader.uint32()))
+    if nulls.contains(2) { column.noteKeptRows(nulls) }
     guard nulls.contains(0) else {
       try column.appendNulls(count)
       return count
@@ -159,7 +172,7 @@ package struct ParameterBlock {
       } else {
         try Self.appendNumbers(type, scale: scale, nulls: index, data, count: rowCount, to: column)
       }
-      columns.append(try column.finish())
+      try add(column)
     }
     rowCounts = [columns.isEmpty ? 0 : rowCount]
   }

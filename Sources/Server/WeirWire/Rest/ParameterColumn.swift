@@ -19,6 +19,17 @@ final class ParameterColumn {
   /// The integers beyond LONG, and their rows.
   private var largeValues: [(row: Int, value: UInt64)] = []
 
+  /// The type of its last numbers.
+  private(set) var boundType: RestType?
+  /// The null rows that keep their stored value, ascending.
+  private(set) var keptRows: [Int] = []
+
+  /// Notes the rows among the next ones that have the mark 2.
+  func noteKeptRows(_ marks: UnsafeRawBufferPointer) {
+    let first: Int = strings?.count ?? (numbers == nil ? leadingNullCount : numberCount)
+    for row in marks.indices where marks[row] == 2 { keptRows.append(first + row) }
+  }
+
   /// The number of elements of `numbers` that have been given out.
   private var numberCount: Int { (numbers?.count ?? 0) - room.count }
 
@@ -92,12 +103,13 @@ final class ParameterColumn {
     try text.withUTF8 { try append(string: UnsafeRawBufferPointer($0)) }
   }
 
-  /// Appends numbers of a fixed width. NaN becomes null.
+  /// Appends numbers of a fixed width. One that is not finite becomes null.
   /// - Precondition: `data` has `count` values of the type, which is no string or decimal.
   /// - Throws: `.range` for a number that no column holds.
   @inline(__always)
   func append(_ type: RestType, _ data: UnsafeRawBufferPointer, count: Int, isNull: (Int) -> Bool) throws {
     precondition(data.count >= count * (type.width ?? .max), "a value is missing")
+    boundType = type
     guard type != .float, type != .double else {
       let target = try extend(count, .double).assumingMemoryBound(to: Double.self)
       for row in 0..<count {
@@ -105,8 +117,7 @@ final class ParameterColumn {
           type == .float
           ? Double(data.loadUnaligned(fromByteOffset: 4 * row, as: Float.self))
           : data.loadUnaligned(fromByteOffset: 8 * row, as: Double.self)
-        target[row] = isNull(row) || number.isNaN ? .null : number
-        if target[row].isInfinite { throw KernelError.range("a parameter is infinite") }
+        target[row] = isNull(row) ? .null : Self.real(number)
       }
       return
     }
@@ -134,6 +145,10 @@ final class ParameterColumn {
     }
   }
 
+  /// The most negative number would be taken for null.
+  @inline(__always)
+  private static func real(_ number: Double) -> Double { number.isFinite ? max(number, Double.null.nextUp) : .null }
+
   /// Appends values of a JSON message. Numbers are integers if all of them are.
   func append(_ values: [JSONValue]) throws {
     let areWhole = values.allSatisfy { $0.number?.utf8.contains { ".eE".utf8.contains($0) } != true }
@@ -147,8 +162,7 @@ final class ParameterColumn {
         try extend(1, .long).storeBytes(of: number, as: Int64.self)
         if number.isNull { try note(large: digits, at: numberCount - 1) }
       case .number(let digits):
-        guard let number = Double(digits), number.isFinite else { throw KernelError.range("a parameter is infinite") }
-        try extend(1, .double).storeBytes(of: number, as: Double.self)
+        try extend(1, .double).storeBytes(of: Self.real(Double(digits) ?? .nan), as: Double.self)
       case .object(let members): try append(try Self.text(ofTag: members))
       case .array: throw KernelError.type("a parameter cannot be a list")
       }

@@ -270,6 +270,9 @@ extension SeriesSite {
   private func alter(_ found: Found, _ change: SchemaChange) throws {
     let (index, column) = (change.index, change.column)
     moveSources(of: found, for: change)
+    if change.operation == .rename {
+      found.store.renames.append(((change.isTag ? found.altered.tags : found.altered.columns)[index].name, column.name))
+    }
     if change.operation == .changeType { try widenTargets(of: found, for: change) }
     if change.operation == .drop {
       for stream in streams where stream.target.store === found.ownStore { stream.target.note(drop: change) }

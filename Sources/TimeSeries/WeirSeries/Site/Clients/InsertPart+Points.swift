@@ -36,6 +36,26 @@ extension InsertPart {
     }
   }
 
+  /// The parts that store these rows in their order, where each row keeps the stored values of some columns.
+  /// - Parameter columns: for each row. It is null in these.
+  /// - Precondition: `tables` has an element for each row of a super table.
+  func omitting(_ columns: [Set<Int>]) throws -> [InsertPart] {
+    let starts: [Int] = columns.indices.filter { $0 == 0 || columns[$0] != columns[$0 - 1] }
+    return try zip(starts, starts.dropFirst() + [columns.count]).map { first, end in
+      let values: [Vector] = try rows.columns.map { try $0.gather(Array(first..<end)) }
+      let own = NewRows(columns: values, omitted: rows.omitted.union(columns[first]))
+      switch target {
+      case .table(let table): return InsertPart(own, for: table)
+      case .family(let family):
+        let new: [Int32] = Set(tables[first..<end].filter { $0 < 0 }).sorted(by: >)
+        return InsertPart(
+          own, of: family, newChildren: new.map { newChildren[Int(-1 - $0)] },
+          tables: tables[first..<end].map { table in table < 0 ? -1 - Int32(new.partitionPoint { $0 > table }) : table }
+        )
+      }
+    }
+  }
+
   /// Whether each point is later than all earlier points of its table.
   private var isAscending: Bool {
     let column = rows.columns[0]

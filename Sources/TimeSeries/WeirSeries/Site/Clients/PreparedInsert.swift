@@ -13,6 +13,8 @@ package struct BoundRows {
   package var tags: [Vector]
   /// Each has the rows of all tables.
   package var columns: [Vector]
+  /// Empty, or for each column: the null rows that keep their stored value, and TDengine's type of its numbers.
+  package var details: [(keptRows: [Int], typeCode: Int?)] = []
 
   package init(tableNames: [String], rowCounts: [Int], tags: [Vector], columns: [Vector]) {
     self.tableNames = tableNames
@@ -31,8 +33,19 @@ package final class PreparedInsert {
   /// The index of `tbname` among the columns of a super table.
   private let nameIndex: Int?
 
-  /// A column or tag, and the constant that it gets; nil for a parameter.
-  private typealias Slot = (index: Int, constant: Expression?)
+  /// The columns and tags of each table or super table when the statement first met it, by its store.
+  private var met: [ObjectIdentifier: Meeting] = [:]
+
+  private struct Meeting {
+    weak var store: RowStore?
+    var columns: [SeriesColumn]
+    var tags: [SeriesColumn]
+    /// The number of `RowStore.renames` that these names have followed.
+    var renameCount: Int
+  }
+
+  /// A column or tag, and the constant that it gets; nil for a parameter. One that has been dropped has no index.
+  private typealias Slot = (index: Int?, constant: Expression?)
 
   /// The slots of the statement in one table or super table.
   private struct Layout {
@@ -79,20 +92,25 @@ package final class PreparedInsert {
   }
 
   /// The database, if there is one, and the table of a bound name. Both are in small letters unless they are quoted.
-  private static func split(_ name: String) -> (database: String?, table: String) {
+  /// `exact` is the table with its capitals, which counts if only that one exists.
+  private typealias BoundName = (database: String?, table: String, exact: String?)
+
+  private static func split(_ name: String) -> BoundName {
     let isPlain = { (byte: UInt8) in byte != 0x60 && byte != 0x2E && !(0x41...0x5A).contains(byte) }
-    if name.withBytes({ $0.allSatisfy(isPlain) }) { return (nil, name) }
-    var (parts, isQuoted) = ([""], false)
+    if name.withBytes({ $0.allSatisfy(isPlain) }) { return (nil, name, nil) }
+    var (parts, exact, isQuoted) = ([""], "", false)
     for character in name {
       if character == "`" {
         isQuoted.toggle()
       } else if character == ".", !isQuoted, parts.count == 1 {
         parts.append("")
+        exact = ""
       } else {
+        exact.append(character)
         parts[parts.count - 1] += isQuoted ? String(character) : character.lowercased()
       }
     }
-    return (parts.count == 2 ? parts[0] : nil, parts[parts.count - 1])
+    return (parts.count == 2 ? parts[0] : nil, parts[parts.count - 1], exact)
   }
 
   /// The database of table names without one.
@@ -109,47 +127,75 @@ package final class PreparedInsert {
     return name
   }
 
-  private func layout(_ columns: [SeriesColumn], of family: SuperTable?, _ precision: TimePrecision) throws -> Layout {
+  /// The slots in the columns and tags that a table had when the statement first met it. Their values must not move to
+  /// other columns when these change.
+  private func layout(
+    for table: InsertPart.Target, using family: SuperTable?, _ session: SessionContext
+  ) throws -> Layout {
+    let store: RowStore = table.store
+    let present = Meeting(
+      store: store, columns: table.columns, tags: family?.tags ?? [], renameCount: store.renames.count)
+    var first: Meeting = met[ObjectIdentifier(store)].flatMap { $0.store === store ? $0 : nil } ?? present
+    for (old, new) in store.renames[first.renameCount...] {
+      if let index = first.columns.index(of: old) { first.columns[index].name = new }
+      if let index = first.tags.index(of: old) { first.tags[index].name = new }
+    }
+    first.renameCount = present.renameCount
+    // As in TDengine, values without a list of columns have to fill all columns of a normal table.
+    if case .table = table, target.columns.isEmpty, first.columns.count != present.columns.count { first = present }
+    let layout: Layout = try layout(present, as: first, table.database.precision) { name in
+      let text: String = "`\(name)` of `\(table.name)` was dropped after an insert had been prepared for it"
+      guard case .family = table else { throw KernelError(.value, text, hint: "prepare the statement again") }
+      session.site.notifyOnce(["\(text), so the values of that parameter are not stored"])
+    }
+    met[ObjectIdentifier(store)] = first
+    return layout
+  }
+
+  private func layout(
+    _ present: Meeting, as first: Meeting, _ precision: TimePrecision, dropped: (String) throws -> Void
+  ) throws -> Layout {
     var layout = Layout()
     let nameField = ParameterField(
       SeriesColumn(name: SeriesSource.tableName, type: DataType(.varchar, length: 269)), .tableName, precision)
-    let tags = family?.tags ?? []
-    func add(_ value: Expression?, to index: Int, isTag: Bool) throws {
-      let column = isTag ? tags[index] : columns[index]
+    /// - Returns: false if there has been no such column or tag.
+    func add(_ value: Expression?, to name: String, isTag: Bool) throws -> Bool {
+      let (own, former) = isTag ? (present.tags, first.tags) : (present.columns, first.columns)
+      let index: Int? = own.index(of: name)
+      guard let column = index.map({ own[$0] }) ?? former.first(where: { $0.name == name }) else { return false }
       guard let value else { throw KernelError.arguments("`\(column.name)` gets no value") }
-      guard !(isTag ? layout.tags : layout.columns).contains(where: { $0.index == index }) else {
+      if index == nil { try dropped(name) }
+      guard index == nil || !(isTag ? layout.tags : layout.columns).contains(where: { $0.index == index }) else {
         throw KernelError(.name, "a column is named twice", rule: .rowSyntax)
       }
       let isBound = ParameterLiterals.isPrepared(value.seriesName)
       if isBound { layout.fields.append(ParameterField(column, isTag ? .tag : .column, precision)) }
       let slot: Slot = (index, isBound ? nil : value)
       if isTag { layout.tags.append(slot) } else { layout.columns.append(slot) }
+      return true
     }
     if nameIndex == nil, takesTableName { layout.fields.append(nameField) }
-    if let clause = target.subtable, family != nil {
-      let names = clause.tagNames.isEmpty ? tags.map(\.name) : clause.tagNames.map(\.seriesText)
+    if let clause = target.subtable {
+      let names = clause.tagNames.isEmpty ? first.tags.map(\.name) : clause.tagNames.map(\.seriesText)
       guard names.count == clause.tagValues.count else {
         throw KernelError(.arguments, "\(names.count) tags get \(clause.tagValues.count) values", rule: .tagCount)
           .hinting("give one value for each tag")
       }
-      for (name, value) in zip(names, clause.tagValues) {
-        guard let index = tags.index(of: name) else { throw KernelError.noColumn(name, among: tags.map(\.name)) }
-        try add(value, to: index, isTag: true)
+      for (name, value) in zip(names, clause.tagValues) where try !add(value, to: name, isTag: true) {
+        throw KernelError.noColumn(name, among: present.tags.map(\.name))
       }
     }
-    let names = target.columns.isEmpty ? columns.map(\.name) : target.columns.map(\.seriesText)
+    let names = target.columns.isEmpty ? first.columns.map(\.name) : target.columns.map(\.seriesText)
     guard names.count == values.count else {
       throw KernelError(.shape, "a row of \(values.count) values for \(names.count) columns", rule: .columnCount)
     }
     for (position, name) in names.enumerated() {
       if position == nameIndex {
         if takesTableName { layout.fields.append(nameField) }
-      } else if let index = columns.index(of: name) {
-        try add(values[position], to: index, isTag: false)
-      } else if nameIndex != nil, let index = tags.index(of: name) {
-        try add(values[position], to: index, isTag: true)
-      } else {
-        throw KernelError.noColumn(name, among: columns.map(\.name))
+      } else if try !add(values[position], to: name, isTag: false),
+        try nameIndex == nil || !add(values[position], to: name, isTag: true)
+      {
+        throw KernelError.noColumn(name, among: present.columns.map(\.name))
       }
     }
     return layout
@@ -161,16 +207,18 @@ package final class PreparedInsert {
     let site = SeriesSite.of(session)
     return try site.withLock(on: .databases([]), reads: false) {
       if let family = try family(site, session) {
-        return try layout(family.columns, of: family, family.database.precision).fields
+        return try layout(for: .family(family), using: family, session).fields
       }
-      let own: (database: String?, table: String) = (nil, table.last.seriesText)
+      let own: BoundName = (nil, table.last.seriesText, nil)
       guard let name = takesTableName ? tableName.map(Self.split) : own else {
         throw KernelError.value("the columns are unknown without a table: write `using` and the super table")
       }
       let database = try site.databaseInUse(name.database ?? databaseName(nil, session))
-      guard let table = database.table(name.table) else { throw database.noTable(name.table) }
+      guard let table = database.table(name.table) ?? name.exact.flatMap(database.table) else {
+        throw database.noTable(name.table)
+      }
       try site.require(.insert, to: SeriesSite.Found.table(table).secured)
-      return try layout(table.columns, of: nil, database.precision).fields
+      return try layout(for: SeriesMember.table(table).target, using: nil, session).fields
     }
   }
 
@@ -184,7 +232,7 @@ package final class PreparedInsert {
     let names = batches.map { $0.tableNames.map(Self.split) }
     var databases = Set<String>()
     for batch in names {
-      for case (let database?, _) in batch { databases.insert(database) }
+      for case (let database?, _, _) in batch { databases.insert(database) }
     }
     for name in [table, target.subtable?.superTable] {
       if let database = name?.qualifiers.first?.seriesText ?? session.timeSeriesDatabase { databases.insert(database) }
@@ -215,7 +263,7 @@ package final class PreparedInsert {
   }
 
   private func groups(
-    _ names: [(database: String?, table: String)], _ family: SuperTable?, _ run: StatementRun
+    _ names: [BoundName], _ family: SuperTable?, _ run: StatementRun
   ) throws -> [Group] {
     var groups: [Group] = []
     var groupIndices: [ObjectIdentifier: Int] = [:]
@@ -223,7 +271,7 @@ package final class PreparedInsert {
     var usual: SeriesDatabase?
     // The ordinal of the table before, if that is a child of `family` and in the last group; else -1.
     var last: Int32 = -1
-    for (index, name) in names.enumerated() {
+    for (index, var name) in names.enumerated() {
       try Interruption.check(atRow: index)
       if last >= 0, name.database == nil, let ordinal = try family?.ordinal(of: name.table, behind: last) {
         last = Int32(ordinal)
@@ -232,6 +280,7 @@ package final class PreparedInsert {
       }
       if name.database == nil, usual == nil { usual = try run.site.databaseInUse(databaseName(family, run.session)) }
       let database = try (name.database == nil ? usual : nil) ?? run.site.databaseInUse(name.database)
+      if let exact = name.exact, !database.hasTable(name.table), database.table(exact) != nil { name.table = exact }
       let target: InsertPart.Target
       var ordinal = family?.database === database ? try family?.ordinal(of: name.table) : nil
       if let family, ordinal != nil {
@@ -264,11 +313,11 @@ package final class PreparedInsert {
   }
 
   private func parts(
-    _ batch: BoundRows, names: [(database: String?, table: String)], _ family: SuperTable?, _ run: StatementRun
+    _ batch: BoundRows, names: [BoundName], _ family: SuperTable?, _ run: StatementRun
   ) throws -> [InsertPart] {
     var names = names
     if !takesTableName {
-      let own: (database: String?, table: String) = (nil, try ownName(run.context(.milliseconds)))
+      let own: BoundName = (nil, try ownName(run.context(.milliseconds)), nil)
       names = batch.rowCounts.map { _ in own }
     }
     guard names.count == batch.rowCounts.count else {
@@ -276,26 +325,32 @@ package final class PreparedInsert {
     }
     let starts = batch.rowCounts.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1) }
     let groups = try groups(names, family, run)
-    return try groups.compactMap { group in
+    let hasKeptRows: Bool = batch.details.contains { !$0.keptRows.isEmpty }
+    return try groups.flatMap { group -> [InsertPart] in
       var tables: [Int32] = []
       for (index, ordinal) in group.members { tables += repeatElement(ordinal, count: batch.rowCounts[index]) }
-      guard !tables.isEmpty else { return nil }
+      guard !tables.isEmpty else { return [] }
       var values = batch.columns
-      if groups.count > 1 {
-        let rows = group.members.flatMap { starts[$0.index]..<starts[$0.index + 1] }
-        values = try values.map { try $0.gather(rows) }
-      }
+      var own: [Int] { group.members.flatMap { starts[$0.index]..<starts[$0.index + 1] } }
+      if groups.count > 1 { values = try values.map { [own] in try $0.gather(own) } }
       let context = run.context(group.target.database.precision)
       let columns = group.target.columns
-      let layout = try layout(columns, of: family, context.clock.precision)
+      let layout = try layout(for: group.target, using: family, run.session)
       let given = try Self.vectors(layout.columns, of: columns, bound: values, count: tables.count, context)
       let rows = try NewRows(given, of: columns, count: tables.count, context.clock.precision)
-      switch group.target {
-      case .table(let table): return InsertPart(rows, for: table)
-      case .family(let family):
-        let children = try Self.children(group, of: family, layout, batch, context)
-        return InsertPart(rows, of: family, newChildren: children, tables: tables)
+      let part: InsertPart =
+        switch group.target {
+        case .table(let table): InsertPart(rows, for: table)
+        case .family(let family):
+          InsertPart(
+            rows, of: family, newChildren: try Self.children(group, of: family, layout, batch, context), tables: tables)
+        }
+      guard hasKeptRows else { return [part] }
+      var kept: [Int: Set<Int>] = [:]
+      for case (let (index?, _), let (rows, _)) in zip(layout.columns.filter { $0.constant == nil }, batch.details) {
+        for row in rows { kept[row, default: []].insert(index) }
       }
+      return try part.omitting(own.map { kept[$0] ?? [] })
     }
   }
 
@@ -326,15 +381,31 @@ package final class PreparedInsert {
     var rest = bound[...]
     var vectors: [Int: Vector] = [:]
     for (index, constant) in slots {
+      let values: Vector? = constant == nil ? rest.removeFirst() : nil
+      guard let index else { continue }
       let column = columns[index]
-      guard let constant else {
-        vectors[index] = try column.fitting(try column.type.texts(ofBound: rest.removeFirst()), context.clock)
+      if let values {
+        vectors[index] = try column.fitting(bound: try column.type.texts(ofBound: values), context.clock)
         continue
       }
       let value = try ValueReader(context).value(constant, for: column)
       vectors[index] = try column.stored(try .repeating(value, column.type.form, count: count), context.clock.precision)
     }
     return vectors
+  }
+}
+
+extension SeriesColumn {
+  /// Bound values as `insert` converts them. The kernels of `append!` would cut a fraction instead of rounding it.
+  fileprivate func fitting(bound values: Vector, _ clock: SeriesClock) throws -> Vector {
+    guard values.type == .double, type.kind != .double else { return try fitting(values, clock) }
+    let numbers = UnsafeBufferPointer(start: values.pointer(Double.self), count: values.count)
+    if type.kind == .float, !numbers.contains(where: { Float($0) == .null }) { return try fitting(values, clock) }
+    var result: Vector = try type.storage(clock.precision).empty(capacity: values.count)
+    for row in 0..<values.count {
+      try type.append(try fitting(Scalar(values, at: row), clock), to: &result, clock.precision)
+    }
+    return result
   }
 }
 

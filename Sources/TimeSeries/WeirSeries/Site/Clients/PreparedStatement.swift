@@ -13,6 +13,8 @@ package struct PreparedStatement {
   private let pieces: [String]
   /// Nil for other statements than `insert … values` on time-series tables.
   package private(set) var insert: PreparedInsert?
+  /// The names of the parameters that are whole items of a query, with whether the item has an alias.
+  private var items: [String: Bool] = [:]
 
   package var parameterCount: Int { pieces.count - 1 }
   package var text: String { pieces.joined(separator: "?") }
@@ -30,6 +32,12 @@ package struct PreparedStatement {
     if let error = parsed.diagnostics.first { throw ScriptError(error, at: .none) }
     guard parameterCount == 0 || !parsed.unit.statements.contains(where: Self.isDefinition) else {
       throw KernelError.unsupported("`create`, `alter`, `drop` and `use` take no parameters")
+    }
+    if case .expression(let expression)? = parsed.unit.statements.last?.kind, case .select(let query) = expression.kind
+    {
+      for item in query.items {
+        if let name = item.expression.seriesName { items[name.text] = !item.aliases.isEmpty }
+      }
     }
     guard parameterCount > 0, parsed.unit.statements.count == 1,
       case .insert(let statement) = parsed.unit.statements[0].kind, case .values = statement.targets[0].rows
@@ -83,10 +91,12 @@ package struct PreparedStatement {
   ]
 
   /// Calls `body` with the text to run, while variables of the session hold the parameters.
-  /// - Parameter values: a vector of one element for each parameter.
+  /// - Parameters:
+  ///   - values: a vector of one element for each parameter.
+  ///   - typeCodes: TDengine's types of the numbers among them, which a query returns for `select ?`.
   /// - Throws: `.arguments` for another number of values.
   package func binding<Value>(
-    _ values: [Vector], in session: SessionContext, _ body: (String) throws -> Value
+    _ values: [Vector], typeCodes: [Int?] = [], in session: SessionContext, _ body: (String) throws -> Value
   ) throws -> Value {
     guard values.count == parameterCount else { throw Self.wrongCount(values.count, parameterCount, "parameters") }
     guard values.allSatisfy({ $0.count == 1 }) else { throw KernelError.arguments("a query takes one row of values") }
@@ -96,10 +106,18 @@ package struct PreparedStatement {
       if values[index].isNull(at: 0) { return "null" }
       if values[index].type == .string, values[index].text(at: 0).isEmpty { return "''" }
       session.globals.set(Self.name(index), values[index].cell(at: 0))
-      return Self.name(index)
+      let (name, code) = (Self.name(index), index < typeCodes.count ? typeCodes[index] : nil)
+      guard let hasAlias = items[name], let type = code.flatMap({ Self.typeNames[$0] }) else { return name }
+      return "cast(\(name) as \(type))" + (hasAlias ? "" : " as \(name)")
     }
     return try body(text)
   }
+
+  /// By their codes, the types of numbers that a variable does not keep.
+  private static let typeNames: [Int: String] = [
+    1: "bool", 2: "tinyint", 3: "smallint", 4: "int", 6: "float", 9: "timestamp", 11: "tinyint unsigned",
+    12: "smallint unsigned", 13: "int unsigned", 14: "bigint unsigned",
+  ]
 
   static func wrongCount(_ given: Int, _ wanted: Int, _ noun: String) -> KernelError {
     .arguments("the statement has \(wanted) \(noun), and \(given) are bound")

@@ -134,6 +134,9 @@ final class RowStore {
     measure()
   }
 
+  /// The columns and tags that have been renamed in this process, which prepared inserts follow.
+  var renames: [(old: String, new: String)] = []
+
   /// Columns or tags have other names.
   func noteNames() { version += 1 }
 
