@@ -176,7 +176,20 @@ extension Parser {
     guard take(.as) else { return statement }
     if kind == "topic", isAt(.database) || isAt(.stable) {
       let isDatabase = advance().keyword == .database
-      statement.topicSource = (isDatabase, try parseQualifiedName("a name"))
+      let first = index
+      let name = try parseQualifiedName("a name")
+      statement.topicSource = (isDatabase, name)
+      guard !isDatabase, isAt(.where) else { return statement }
+      let saved = mode
+      enterQueryStatement()
+      defer { mode = saved }
+      // The condition is bound as that of a query for the names of the children.
+      var query = SelectStatement()
+      query.items = [SelectItem(expression: Expression(.quotedColumn("tbname"), span: name.span))]
+      index = first
+      query.source = TableSource(.table(try parseTableReference()), alias: nil, span: name.span)
+      query.conditions = try parseConditions()
+      statement.query = query
     } else {
       statement.query = isAt(.leftParenthesis) ? try parseSubquery() : try parseQuery()
     }

@@ -12,7 +12,7 @@ extension TreePrinter {
     case .createNamed(let create) where create.table != nil: tsmaText(create)
     case .createNamed(let create):
       "create \(create.replaces ? "or replace " : "")\(create.kind) \(condition(create.ifNotExists))\(text(create.name))"
-        + options(create.options) + (create.query.map { " as " + text($0) } ?? "")
+        + options(create.options)
         + topicText(create) + indexText(create)
     case .alterTable(let alter):
       "alter \(alter.isVirtual ? "vtable" : "table") \(text(alter.table)) "
@@ -206,7 +206,9 @@ extension TreePrinter {
 
 extension TreePrinter {
   private func topicText(_ create: CreateNamedStatement) -> String {
-    guard let source = create.topicSource else { return "" }
+    guard let source = create.topicSource else { return create.query.map { " as " + text($0) } ?? "" }
+    let conditions: [String] = (create.query?.conditions ?? []).map { text($0) }
     return " as \(source.isDatabase ? "database" : "stable") \(text(source.name))"
+      + (conditions.isEmpty ? "" : " where " + conditions.joined(separator: ", "))
   }
 }

@@ -146,6 +146,9 @@ extension SeriesSite {
     case .dropDatabase(let name):
       guard let database = database(name) else { return }
       let stores = database.stores
+      for topic in topics where topic.database == name && !isRepeating {
+        tell("the topic `\(topic.name)` was dropped with its database, and so were its messages and offsets")
+      }
       removeLogs { $0.database == name }
       remove(database)
       noteDrop(of: stores)
@@ -231,6 +234,7 @@ extension SeriesSite {
   }
 
   private func drop(_ found: Found) throws {
+    try updateTopics(forDropOf: found)
     dropCount += 1
     defer { endFeedsOfDroppedTables() }
     switch found {
@@ -269,6 +273,7 @@ extension SeriesSite {
 
   private func alter(_ found: Found, _ change: SchemaChange) throws {
     let (index, column) = (change.index, change.column)
+    try updateTopics(for: change, of: found)
     moveSources(of: found, for: change)
     if change.operation == .rename {
       found.store.renames.append(((change.isTag ? found.altered.tags : found.altered.columns)[index].name, column.name))

@@ -32,9 +32,10 @@ final class SeriesFeed {
     let isFamily = if case .family = source.kind { true } else { false }
     let all = isFamily ? source.columns.indices : 0..<source.valueCount
     self.projection =
-      projection
+      projection.flatMap { $0.items.isEmpty ? nil : $0 }
       ?? TopicProjection(
-        used: Set(all), filter: nil, columns: source.columns[all].map { SeriesColumn(name: $0.name, type: $0.type) },
+        used: Set(all), filter: projection?.filter,
+        columns: source.columns[all].map { SeriesColumn(name: $0.name, type: $0.type) },
         items: all.map { .column($0, source.columns[$0].type) })
     self.source = try StreamSource(source, used: self.projection.used)
     var names = self.projection.columns.map(\.name)

@@ -50,17 +50,7 @@ extension StreamSource {
   /// - Parameter rows: the numbers of these last rows, and `stored` their values.
   func written(_ rows: RowNumbers, by change: StreamChange, _ stored: SeriesSource.Rows) throws -> SeriesSource.Rows {
     guard !change.omissions.isEmpty else { return stored }
-    func omitted(_ row: Int) -> Set<Int> {
-      let next: Int = change.omissions.partitionPoint(where: { $0.rows.lowerBound <= row })
-      return next > 0 && change.omissions[next - 1].rows.contains(row) ? change.omissions[next - 1].columns : []
-    }
-    // A column is missing only if all rows of the statement with that key lack it.
-    var missing: [Int: Set<Int>] = [:]
-    for row in change.replaced where row >= change.inserted[0] {
-      guard let last = store.successor(of: row) else { continue }
-      missing[last] = (missing[last] ?? omitted(last)).intersection(omitted(row))
-    }
-    let missingByRow: [Set<Int>] = rows.map { missing[$0] ?? omitted($0) }
+    let missingByRow: [Set<Int>] = change.omittedColumns(of: rows.map { $0 }, in: store)
     var written: SeriesSource.Rows = stored
     for (index, column) in source.findColumns().enumerated() where used.contains(index) {
       guard case .stored(let place, _) = column, missingByRow.contains(where: { $0.contains(place) }) else { continue }
@@ -68,5 +58,22 @@ extension StreamSource {
       written.columns[index] = try stored.columns[index].gather(kept)
     }
     return written
+  }
+}
+
+extension StreamChange {
+  /// The columns that the statement has not named, for each of some rows that are the last ones of their keys.
+  func omittedColumns(of rows: [Int], in store: RowStore) -> [Set<Int>] {
+    func omitted(_ row: Int) -> Set<Int> {
+      let next: Int = omissions.partitionPoint(where: { $0.rows.lowerBound <= row })
+      return next > 0 && omissions[next - 1].rows.contains(row) ? omissions[next - 1].columns : []
+    }
+    // A column is missing only if all rows of the statement with that key lack it.
+    var missing: [Int: Set<Int>] = [:]
+    for row in replaced where row >= inserted[0] {
+      guard let last = store.successor(of: row) else { continue }
+      missing[last] = (missing[last] ?? omitted(last)).intersection(omitted(row))
+    }
+    return rows.map { missing[$0] ?? omitted($0) }
   }
 }

@@ -20,6 +20,8 @@ final class StreamSource {
   var countedRows: (encoder: RowEncoder, keys: (_ partition: [Scalar], ClosedRange<Int64>) throws -> [RowLedger.Key])?
   /// For a virtual table: the databases that store its columns.
   var originDatabases: [SeriesDatabase] = []
+  /// For a topic: the names that some of these columns have now.
+  var presentNames: [String: String] = [:]
   private var columns: [SeriesSnapshot.Column] = []
   /// The version of the store that `columns` belongs to.
   private var version = -1
@@ -70,10 +72,18 @@ final class StreamSource {
 
   // MARK: Rows
 
+  private func findColumns() -> [SeriesSnapshot.Column] {
+    var present: SeriesSource = source
+    for (index, column) in source.columns.enumerated() {
+      present.columns[index].name = presentNames[column.name] ?? column.name
+    }
+    return present.findColumns()
+  }
+
   /// Rows of the head. Columns that the stream does not need are empty.
   /// - Parameter shared: keeps the columns of these rows for other streams.
   func read(_ rows: RowNumbers, sharing shared: SharedRows? = nil) throws -> SeriesSource.Rows {
-    if version != store.version { (columns, version) = (source.findColumns(), store.version) }
+    if version != store.version { (columns, version) = (findColumns(), store.version) }
     var values = [Vector](repeating: empty, count: columns.count)
     let tables =
       table.map { [Word](repeating: Word($0.ordinal), count: rows.count) }
@@ -133,7 +143,7 @@ final class StreamSource {
   /// LONG, which gets its form of today.
   /// - Parameter indices: of columns. Those that are no tags are left as they are.
   func adding(_ indices: Set<Int>, to rows: SeriesSource.Rows) throws -> SeriesSource.Rows {
-    if version != store.version { (columns, version) = (source.findColumns(), store.version) }
+    if version != store.version { (columns, version) = (findColumns(), store.version) }
     var rows = rows
     for index in indices where rows.columns[index].count < rows.count {
       if case .tag(let place) = columns[index] { rows.columns[index] = try tag(place, of: rows.tables) }

@@ -12,6 +12,8 @@ struct BulkInsert {
   private let zone: TimeZone
   /// The names of the columns whose times are in UTC, whatever `zone` is; in small letters.
   var utcColumns: Set<String> = []
+  /// See `NewRows.isUpdate`.
+  var isUpdate = false
 
   /// - Parameter zone: nil for that of the session's clocks, in which ordinary tables have their times.
   init(_ site: SeriesSite, _ session: SessionContext, zone: TimeZone? = nil) {
@@ -57,7 +59,8 @@ struct BulkInsert {
   ) throws
     -> InsertPart
   {
-    let made: InsertPart = try part(rows, for: target, columns: columns)
+    var made: InsertPart = try part(rows, for: target, columns: columns)
+    made.rows.isUpdate = isUpdate
     try InsertCheck(zone: zone).report([made])
     return made
   }

@@ -10,7 +10,7 @@ extension StatementRun {
       if create.ifNotExists { return }
       throw ScriptError(.name, "Topic already exists: \(name)", at: create.name.span, cause: .existing(.topic))
     }
-    let database = try scope(ofTopic: create).scope.database
+    let database = try scope(ofTopic: create, TopicNames()).scope.database
     let definition = try site.definition(text, create.reading, variables, session)
     let topic = SeriesTopic(name: name, database: database, definition: definition)
     try site.commit([.addTopic(topic)])
@@ -39,7 +39,7 @@ extension StatementRun {
 
   /// Binds a topic for consumers.
   func scope(
-    ofTopic create: CreateNamedStatement
+    ofTopic create: CreateNamedStatement, _ names: TopicNames
   ) throws -> (scope: TopicScope, query: (columns: [SeriesSource.Column], projection: TopicProjection)?) {
     let words = create.options.compactMap { $0.keyword?.seriesText }
     let meta = words.contains("meta") ? words.first : nil
@@ -48,7 +48,10 @@ extension StatementRun {
       try site.require(.read, to: .series(database.name))
       return (TopicScope(database: database.name, table: "", hasMeta: meta != nil, hasRows: meta != "only"), nil)
     }
-    let (source, projection) = try rows(ofTopic: create)
+    let (source, projection) = try rows(ofTopic: create, names)
+    guard meta == nil || create.topicSource == nil || projection == nil else {
+      throw ScriptError(.unsupported, "a topic with `meta` takes no `where`", at: create.name.span)
+    }
     guard let found = source.found, !found.isVirtual else {
       throw KernelError.unsupported("a virtual table has no topics")
     }
@@ -60,10 +63,10 @@ extension StatementRun {
   /// Binds a topic on one table.
   /// - Returns: its table, and no projection for all columns of a super table.
   fileprivate func rows(
-    ofTopic create: CreateNamedStatement
+    ofTopic create: CreateNamedStatement, _ names: TopicNames
   ) throws -> (source: SeriesSource, projection: TopicProjection?) {
     func refusal(_ text: String) -> ScriptError { ScriptError(.unsupported, text, at: create.name.span) }
-    if let whole = create.topicSource {
+    if let whole = create.topicSource, create.query == nil {
       guard !whole.isDatabase else {
         throw refusal("the rows of a subscription have one schema: create a topic for each table of the database")
       }
@@ -74,13 +77,21 @@ extension StatementRun {
     }
     try QueryClauses.check(query)
     try StreamChecks.checkClauses(query)
-    let source = try site.streamSource(name, alias: query.source?.alias?.seriesText, at: table.span, in: session)
+    let alias: String? = query.source?.alias?.seriesText
+    let present: SeriesSource = try site.streamSource(name, alias: alias, at: table.span, in: session)
+    let source: SeriesSource = present.found.map { names.source(of: $0, name: alias) } ?? present
     let binding = try QueryBinding(query, source, streamContext(source.precision))
     guard query.window == nil, query.partition.isEmpty, !binding.hasAggregates,
       (query.conditions + query.items.map(\.expression)).allSatisfy(\.isOwn)
     else { throw refusal("a topic has conditions and values of single rows, without functions of the script language") }
     let (columns, items) = try binding.rowItems(in: binding.rows)
-    return (source, TopicProjection(used: binding.used, filter: binding.filter, columns: columns, items: items))
+    guard create.topicSource != nil else {
+      return (source, TopicProjection(used: binding.used, filter: binding.filter, columns: columns, items: items))
+    }
+    guard case .family = source.kind, source.areTags(binding.used.subtracting(source.orderingColumns)) else {
+      throw refusal("the `where` of `as stable` tests the tags and `tbname` of a super table")
+    }
+    return (source, TopicProjection(used: binding.used, filter: binding.filter, columns: [], items: []))
   }
 }
 
@@ -97,9 +108,11 @@ extension SeriesSite {
     }
     return try binding(topic.definition) { run, statement in
       guard case .createNamed(let create) = statement.kind else { return nil }
-      let (source, projection) = try run.rows(ofTopic: create)
+      let names: TopicNames = try TopicNames(storedIn: topic.definition)
+      let (source, projection) = try run.rows(ofTopic: create, names)
       let feed = try SeriesFeed(source, projection, hasRemoved: hasRemoved, zone, at: site)
       feed.topic = topic.name
+      feed.source.presentNames = names.inverse
       if let object = source.secured { feed.table.secure(as: object) }
       try network.add(feed, now: now)
       return feed.table

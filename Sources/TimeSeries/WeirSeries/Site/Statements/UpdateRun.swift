@@ -143,7 +143,9 @@ final class UpdateRun {
     var keys = source.orderingColumns
     if case .family = found { keys.append(source.columns.count - 1) }
     let result: SeriesResult = try select(keys, settings, readsTags: false)
-    try BulkInsert(owner.site, owner.session, zone: context.clock.zone).insert(
+    var insert = BulkInsert(owner.site, owner.session, zone: context.clock.zone)
+    insert.isUpdate = true
+    try insert.insert(
       try result.table(clock).snapshot, of: result.columns, into: found,
       columns: (keys + settings.map(\.index)).map { column($0).name })
   }

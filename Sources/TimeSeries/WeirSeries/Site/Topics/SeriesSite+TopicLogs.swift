@@ -32,27 +32,39 @@ extension SeriesSite {
       let store = change.store
       let logs = openLogs(of: store.database).filter(\.scope.hasRows)
       guard !logs.isEmpty, let target = target(of: store) else { continue }
+      let replaced: Set<Int> = Set(change.replaced)
+      let written: [Int] = replaced.isEmpty ? Array(change.inserted) : change.inserted.filter { !replaced.contains($0) }
       var all: [TopicMessage]?
       for log in logs {
+        let messages: [TopicMessage]
         if log.scope.table.isEmpty || log.scope.table == target.name {
-          all = try all ?? Self.messages(of: Array(change.inserted), in: target)
-          log.add(all ?? [], now: now, isReplayed: isRepeating)
+          messages = try all ?? Self.messages(of: written, by: change, in: target)
+          all = messages
         } else if let child = target.database.table(log.scope.table), child.store === store {
-          let rows = change.inserted.filter { store.owners[$0] == child.ordinal }
-          log.add(try Self.messages(of: rows, in: target), now: now, isReplayed: isRepeating)
+          messages = try Self.messages(of: written.filter { store.owners[$0] == child.ordinal }, by: change, in: target)
+        } else {
+          continue
         }
+        log.add(messages.map(try names(of: log).renamed), now: now, isReplayed: isRepeating)
       }
     }
   }
 
-  /// - Parameter rows: numbers in the head.
-  private static func messages(of rows: [Int], in target: InsertPart.Target) throws -> [TopicMessage] {
+  /// The values that a statement has written, with null in the columns that it has not named.
+  /// - Parameter rows: numbers in the head, of the last row of each key.
+  private static func messages(
+    of rows: [Int], by change: SeriesChange, in target: InsertPart.Target
+  ) throws -> [TopicMessage] {
     let (store, columns) = (target.store, target.columns)
     let sorted = rows.map { (row: $0, table: store.isFamily ? Int(store.owners[$0]) : 0) }.sorted {
       $0.table < $1.table
     }
+    let omitted: [Int: Set<Int>] =
+      change.omissions.isEmpty || change.isUpdate
+      ? [:] : Dictionary(uniqueKeysWithValues: zip(rows, change.whole.omittedColumns(of: rows, in: store)))
     return try TopicRows.messages(of: target, sorted) { index, rows in
-      try columns[index].values(of: try store.columns[index].gather(rows), target.database.precision)
+      let rows: [Int] = omitted.isEmpty ? rows : rows.map { omitted[$0]?.contains(index) == true ? -1 : $0 }
+      return try columns[index].values(of: try store.columns[index].gather(rows), target.database.precision)
     }
   }
 
@@ -87,12 +99,13 @@ extension SeriesSite {
     let database = try databaseInUse(scope.database)
     let tables =
       scope.table.isEmpty ? database.storeOwners : found(SeriesPath(scope.database, scope.table)).map { [$0] }
+    let names: TopicNames = try TopicNames(storedIn: topic.definition)
     // The new log is durable at once, so its rows have to be.
     try journal.sync()
     try TopicLog.create(path, scope, now: now, on: home.disk, clock: clock) { add in
       for table in tables ?? [] where !table.isVirtual {
         if scope.hasMeta { try TopicMeta.creation(of: table).forEach(add) }
-        if scope.hasRows { try history(of: table, add) }
+        if scope.hasRows { try history(of: table) { try add(names.renamed($0)) } }
       }
       // Virtual tables come after their sources.
       for table in tables ?? [] where table.isVirtual && scope.hasMeta {

@@ -96,7 +96,7 @@ package final class TopicConsumer: @unchecked Sendable {
       guard case .createNamed(let create) = statement.kind else {
         throw KernelError.value("a topic is stored without its statement: \(topic.definition.text)")
       }
-      return try run.scope(ofTopic: create)
+      return try run.scope(ofTopic: create, try TopicNames(storedIn: topic.definition))
     }
     let precision = try site.databaseInUse(scope.database).precision
     return Subscription(name: topic.name, log: try site.log(of: topic, scope), precision: precision, query: query)
@@ -251,10 +251,13 @@ package final class TopicConsumer: @unchecked Sendable {
         guard !kept.isEmpty else { return [] }
         batch.columns = try inputs.map { $0.isEmpty ? $0 : try $0.gather(kept) }
         batch.count = kept.count
+        if projection.items.isEmpty { values = try values.map { try $0.gather(kept) } }
         starts = starts.map { start in kept.partitionPoint(where: { $0 < start }) }
       }
-      columns = projection.columns
-      values = try projection.items.map { try $0.values(batch) }
+      if !projection.items.isEmpty {
+        columns = projection.columns
+        values = try projection.items.map { try $0.values(batch) }
+      }
     }
     let tables = rows.runs.indices.map { (name: rows.runs[$0].table, rows: starts[$0]..<starts[$0 + 1]) }
     return [

@@ -32,7 +32,8 @@ struct JournalRows {
     encoder.add(UInt32(rows.count))
     encoder.add(UInt32(rows.columns.count))
     for (index, column) in rows.columns.enumerated() {
-      encoder.add(UInt8(rows.omitted.contains(index) ? 0 : 1))
+      // Since format 10, the columns that an `update` omits have the mark 2.
+      encoder.add(UInt8(rows.omitted.contains(index) ? (rows.isUpdate ? 2 : 0) : 1))
       encoder.add(StoredType(of: column))
       if !rows.omitted.contains(index) { encoder.add(elements: column) }
     }
@@ -47,7 +48,9 @@ struct JournalRows {
     let count = Int(try decoder.number(UInt32.self))
     var rows = NewRows(columns: [])
     for index in 0..<Int(try decoder.number(UInt32.self)) {
-      let isGiven = try decoder.number(UInt8.self) == 1
+      let mark: UInt8 = try decoder.number()
+      let isGiven: Bool = mark == 1
+      if mark == 2 { rows.isUpdate = true }
       let type = try decoder.storedType()
       rows.columns.append(try isGiven ? decoder.elements(type, count: count) : type.nulls(count: count))
       if !isGiven { rows.omitted.insert(index) }

@@ -73,6 +73,7 @@ extension JournalStatement {
   var reading: TextReading? { TextReading(rawValue: setting(Self.readingName) ?? TextReading.script.rawValue) }
 
   mutating func keep(setting name: String, _ value: String) throws {
+    variables.removeAll { $0.name == name + JournalStatement.settingMark }
     variables.append((name + JournalStatement.settingMark, try JournalStatement.single(.string(value))))
   }
 

@@ -38,7 +38,7 @@ struct InsertPart {
   var newChildren: [NewChild] = []
   /// For each row the ordinal of its table, or `-1 - index` for a new child; one element for rows of the same table.
   var tables: [Int32] = [0]
-  let rows: NewRows
+  var rows: NewRows
 
   init(_ rows: NewRows, for table: SeriesTable) {
     (self.rows, tables) = (rows, [Int32(table.ordinal)])

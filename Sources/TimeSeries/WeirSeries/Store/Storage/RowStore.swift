@@ -176,6 +176,7 @@ final class RowStore {
     var change = SeriesChange(store: self, inserted: first..<count, replaced: replaced)
     if !replaced.isEmpty, !new.omitted.isEmpty {
       change.omissions = [SeriesChange.Omission(rows: first..<count, columns: new.omitted)]
+      change.isUpdate = new.isUpdate
     }
     return change
   }

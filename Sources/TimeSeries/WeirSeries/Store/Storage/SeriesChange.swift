@@ -11,6 +11,8 @@ struct SeriesChange {
   var deleted: [Int] = []
   /// In the order of their rows. Rows that replace none need no entry, because their omitted columns are null.
   var omissions: [Omission] = []
+  /// See `NewRows.isUpdate`.
+  var isUpdate = false
 
   /// Inserted rows for which the statement has not named some columns.
   struct Omission {
@@ -30,6 +32,8 @@ struct NewRows {
   var columns: [Vector]
   /// The columns whose values a row of the same key keeps.
   var omitted: Set<Int> = []
+  /// Whether the rows come from `update`. A topic delivers those with their omitted columns.
+  var isUpdate = false
 
   var count: Int { columns.first?.count ?? 0 }
 }

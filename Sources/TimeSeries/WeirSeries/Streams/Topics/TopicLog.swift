@@ -153,6 +153,9 @@ final class TopicLog: @unchecked Sendable {
 
   // MARK: Writing
 
+  /// Those of its topic, once they have been looked up. The lock of the site guards them.
+  var names: TopicNames?
+
   /// Whether the log may lack messages of a record of the journal. A process can end between the two writes.
   func mayLack(recordAt time: Int64) -> Bool { monitor.withLock { time >= replayedStamp } }
 
