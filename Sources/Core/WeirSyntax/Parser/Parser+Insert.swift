@@ -62,10 +62,12 @@ extension Parser {
     return end > distance + 1 && (keywords.contains { $0 == peek(end + 1).keyword } || isFile(end + 1))
   }
 
-  /// `file` and a text behind it.
+  /// `file` and a string or a variable after it.
   private func isFile(_ distance: Int) -> Bool {
     let (word, name) = (peek(distance), peek(distance + 1))
-    return word.keyword == .file && (name.kind == .singleQuoted || name.kind == .doubleQuoted)
+    let isVariable: Bool =
+      isName(name) && ![.values, .using, .select, .exec, .with].contains(name.keyword) && !endsLine(name)
+    return word.keyword == .file && (name.kind == .singleQuoted || name.kind == .doubleQuoted || isVariable)
   }
 
   /// grammar: insertTarget
@@ -178,7 +180,14 @@ extension Parser {
     }
     if isFile(0) {
       advance()
-      return .file(try parsePrimary())
+      // A whole expression would take the name of the next table for an infix function.
+      var path = try parsePostfix(try parsePrimary())
+      while text(current) == "+" {
+        advance()
+        let part = try parsePostfix(try parsePrimary())
+        path = Expression(.binary(.add, path, part), span: span(from: path.span.start))
+      }
+      return .file(path)
     }
     if !endsLine(current), !isAt(.values), isName(current) || isAt(.closedWord) {
       return .table(try parseInsertedTable())

@@ -34,11 +34,18 @@ struct ValueFile {
     func convert(_ rows: Range<Int>, _ target: InsertStatement.Target) throws -> [InsertPart] {
       try conversion(InsertValues(rows, of: self, into: target))
     }
+    var target: InsertStatement.Target = target
+    // A super table takes no rows without a list of columns.
+    if target.columns.isEmpty, let names, names.contains(where: { $0.lowercased() == SeriesSource.tableName }),
+      (try? convert(0..<0, target)) == nil
+    {
+      target.columns = names.map { Identifier($0, span: span) }
+    }
     // Errors of the statement itself belong to no line.
     let columns = try convert(0..<0, target).first?.columns ?? []
     let names =
       target.columns.isEmpty ? columns.map { Identifier($0.name, span: span, isQuoted: true) } : target.columns
-    let target = try ordered(target, names) { (try? convert(0..<0, $0)) != nil }
+    target = try ordered(target, names) { (try? convert(0..<0, $0)) != nil }
     do { return try convert(0..<contents.count, target) } catch {
       for record in 0..<contents.count {
         try Interruption.check()

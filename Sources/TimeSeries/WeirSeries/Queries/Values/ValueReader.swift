@@ -18,6 +18,16 @@ struct ValueReader {
     } catch { throw ScriptError(error, at: expression.span) }
   }
 
+  /// The value of an expression where a string is expected.
+  func text(of expression: Expression) throws -> Scalar {
+    if case .constant(.string(let literal)) = expression.kind { return .text(literal.text) }
+    guard case .binary(.add, let left, let right) = expression.kind else {
+      return try context.constants.bind(expression).scalar(now: context.now)
+    }
+    guard let first = try text(of: left).letters, let second = try text(of: right).letters else { return .null }
+    return .text(first + second)
+  }
+
   /// The value of a decoded literal.
   /// - Returns: nil where its spelling counts, or it has to be bound.
   func value(decoded: InsertValues.Value, for column: SeriesColumn) throws -> Scalar? {

@@ -84,7 +84,8 @@ struct BulkInsert {
     var given: [Int: Vector] = [:]
     for (name, values) in zip(names, rows.columns) {
       guard let place = columns.firstIndex(where: { $0.name == name || $0.name == name.lowercased() }) else {
-        throw KernelError(missing: .column, "there is no column `\(name)`")
+        throw KernelError(missing: .column, "there is no column `\(name)` in the target, which takes columns by name")
+          .hinting(Table.listing(columns: columns.map(\.name)))
       }
       given[place] = try fitting(values, to: columns[place], precision)
     }

@@ -342,7 +342,11 @@ final class InsertRun {
 
   private func addFile(_ file: Expression, into target: InsertStatement.Target) throws {
     try convertValues()
-    let own = try ValueFile(file, owner.session).read(into: target) { values in
+    guard case .text(let path) = try ValueReader(owner.context(.milliseconds)).text(of: file) else {
+      throw ScriptError(.type, "the name of a file is a string", at: file.span)
+    }
+    let name = Expression(.constant(.string(StringLiteral(path, style: .single))), span: file.span)
+    let own = try ValueFile(name, owner.session).read(into: target) { values in
       let run = InsertRun(owner, values)
       run.created = created
       _ = try run.findingTables { [] }

@@ -6,8 +6,8 @@ import WeirTables
 
 /// A table of a time-series database that programs, engines and handlers append rows to.
 ///
-/// Rows have a value for each column; those for a super table have the name of their child first. Times are those of
-/// the session's clocks.
+/// Rows have a value for each column; those for a super table have the name of their child first, and may have its
+/// tags last. Times are those of the session's clocks.
 package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepresentable, @unchecked Sendable {
   // Unchecked: the lock of the site guards what changes.
   /// The first stored property, because `LeakCheck` wants a table to be released before its site.
@@ -76,7 +76,19 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
 
   package func append(_ columns: [Vector]) throws -> Int {
     if let added = try appendAsRow(columns) { return added }
-    let rows = try TableSnapshot(names: try columnShape().names, columns: columns)
+    var names: [String] = try columnShape().names
+    if columns.count != names.count {
+      let tags: [String] = site.lock.withLock(on: scope) {
+        target.ownStore == nil ? [] : target.altered.tags.map(\.name)
+      }
+      guard columns.count == names.count + tags.count else {
+        let more: String = tags.isEmpty ? "" : ", which the tags (\(tags.joined(separator: ", "))) may follow"
+        throw KernelError(
+          .shape, "rows of \(columns.count) columns for (\(names.joined(separator: ", ")))\(more)", rule: .columnCount)
+      }
+      names += tags
+    }
+    let rows = try TableSnapshot(names: names, columns: columns)
     try site.withLock(on: scope, reads: false) {
       try findTarget()
       try BulkInsert(site, session).insert(rows, into: target, columns: rows.names)
