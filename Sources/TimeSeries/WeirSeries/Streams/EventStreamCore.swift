@@ -83,6 +83,11 @@ final class EventStreamCore: StreamCore {
     return EventStreamCore(plan, now: now)
   }
 
+  func eraseUnusedValues() {
+    for layer in plan.layers { layer.windows.program.pool.requireCollection() }
+    windows?.eraseUnusedValues()
+  }
+
   func evictClosedWindows() {
     for pool in plan.layers.map(\.windows.program.pool) {
       pool.removeUnused { keep in for group in groups { group.nested?.forEachWord(of: pool, keep) } }

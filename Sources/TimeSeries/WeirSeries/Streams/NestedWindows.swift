@@ -38,7 +38,7 @@ final class NestedWindows {
   }
 
   /// Visits the words of the layers that may be numbers of a pool.
-  func forEachWord(of pool: TextPool, _ body: (Word) -> Void) {
+  func forEachWord(of pool: TextPool, _ body: (Word, ValueForm) -> Void) {
     var next = root
     while let layer = next {
       if layer.core.query.program.pool === pool { layer.core.forEachWord(body) }

@@ -43,6 +43,23 @@ final class PointStreamCore: StreamCore {
 
   func noteOtherTags() { hasMovedRows = true }
 
+  func eraseUnusedValues() { items.encoder.pool.requireCollection() }
+
+  /// The rows stay, but the strings of removed ones go.
+  func evictClosedWindows() {
+    let encoder: RowEncoder = items.encoder
+    encoder.pool.removeUnused { keep in
+      for (partition, line) in lines.enumerated() {
+        for (index, key) in encoder.keys.enumerated() { keep(numbers.keys[partition, index], key.type.form) }
+        line.forEach(from: line.start) { row in
+          keep(RowStamp(row).second, encoder.pool.secondKeyForm)
+          for (index, input) in encoder.inputs.enumerated() { keep(row[RowStamp.wordCount + index], input.type.form) }
+          return true
+        }
+      }
+    }
+  }
+
   func forget(_ tables: [TableState], now: Int64) {
     let isDropped = Set(tables.map { Word($0.ordinal) }).contains as (Word) -> Bool
     for partition in lines.indices where lines[partition].hasRow(of: isDropped) {

@@ -88,8 +88,8 @@ final class RowStreamCore: StreamCore {
   }
 
   /// Only the places of `contest` need the numbers of their partitions. Other numbers save looking up a child.
-  func removeUnusedPartitions() -> Bool {
-    guard waiting.isEmpty, !keys.isEmpty, partitionKeys.count > 2 * source.tables.count else { return false }
+  func removeUnusedPartitions(erases: Bool) -> Bool {
+    guard waiting.isEmpty, !keys.isEmpty, erases || partitionKeys.count > 2 * source.tables.count else { return false }
     let old = partitionKeys
     (partitionKeys, partitionNumbers) = ([], [:])
     contest = contest?.renumbered { number(of: old[$0]) }

@@ -9,9 +9,15 @@ extension SeriesStream {
   }
 
   /// Lets closed windows leave memory, where the table can give them again.
-  func evictClosedWindows() {
+  func evictClosedWindows() { evictClosedWindows(erases: false) }
+
+  /// - Parameter erases: whether the stream also forgets all values that it no longer needs.
+  func evictClosedWindows(erases: Bool) {
+    // The core forgets a dropped table only at its next step.
+    if erases, backlog.allSatisfy({ !$0.mayBeLong }) { catchUp() }
     guard !isHeld, !isDirty, backlog.isEmpty, source.isAttached else { return }
-    do { if try core.removeUnusedPartitions() { target.forgetChildren() } } catch { fail(error) }
+    do { if try core.removeUnusedPartitions(erases: erases) { target.forgetChildren() } } catch { fail(error) }
+    if erases { core.eraseUnusedValues() }
     core.evictClosedWindows()
     // Reading rows back would call script code again, also during replay.
     if !bindings.callsScripts { core.windows?.foldWindows() }

@@ -148,10 +148,14 @@ protocol StreamCore: AnyObject {
   /// A virtual table no longer shows the rows that were counted. The core takes the evicted ones into its state.
   func relink(_ table: TableState, from rows: SeriesSource.Rows, now: Int64) throws
 
+  /// Makes the next `evictClosedWindows` forget all strings that the state no longer needs.
+  func eraseUnusedValues()
+
   /// Removes the keys of partitions that it needs no more.
+  /// - Parameter erases: whether it removes all such keys, even if it has to read the table for that.
   /// - Returns: whether the other partitions may have new numbers.
   /// - Precondition: the output has been written.
-  func removeUnusedPartitions() throws -> Bool
+  func removeUnusedPartitions(erases: Bool) throws -> Bool
 
   /// Gives up the windows that are final because the rows before a tick leave the table.
   /// - Parameter retained: gets the earlier rows that the core still needs.
@@ -220,7 +224,8 @@ extension StreamCore {
   func evictClosedWindows() {}
   var hasEvictedRows: Bool { windows?.hasEvictedRows == true }
   func relink(_ table: TableState, from rows: SeriesSource.Rows, now: Int64) {}
-  func removeUnusedPartitions() -> Bool { false }
+  func eraseUnusedValues() {}
+  func removeUnusedPartitions(erases: Bool) -> Bool { false }
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {}
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) {}
   var reach: Int64 { 0 }

@@ -37,25 +37,30 @@ extension WindowStreamCore {
     checkInvariants()
   }
 
+  func eraseUnusedValues() { query.program.pool.requireCollection() }
+
   /// Visits the words of the state that may be numbers of its `TextPool`.
-  func forEachWord(_ body: (Word) -> Void) {
-    let inputCount = query.program.inputs.count
+  func forEachWord(_ body: (Word, ValueForm) -> Void) {
+    let (inputs, second): ([ValueForm], ValueForm) = (query.program.inputs, query.program.pool.secondKeyForm)
     func visit(_ entry: UnsafePointer<Word>) {
-      body(RowStamp(entry).second)
-      UnsafeBufferPointer(start: entry + RowStamp.wordCount, count: inputCount).forEach(body)
+      body(RowStamp(entry).second, second)
+      for input in inputs.indices { body(entry[RowStamp.wordCount + input], inputs[input]) }
     }
-    book.keys.words.forEach(body)
-    for partition in book.keys.indices where book.firstTick(in: partition) != nil {
+    let keys: PartitionNumbers.Keys = book.keys
+    for partition in keys.indices {
+      for (index, key) in query.keys.enumerated() { body(keys[partition, index], key.expression.type.form) }
+      guard book.firstTick(in: partition) != nil else { continue }
       book.forEachEntry(in: partition, before: .max, visit)
-      book.forEachWindowWord(in: partition, body)
+      guard case .state(let rule) = query.program.rule else { continue }
+      book.forEachWindowWord(in: partition) { body($0, inputs[rule.input]) }
     }
     for state in states.all { state.keptEntries.forEachEntry(width: book.entryWidth, visit) }
-    for fold in book.keys.indices.flatMap(book.folds) {
-      body(fold.prefix.last.second)
-      fold.pickedEntries.forEachEntry(width: RowStamp.wordCount + inputCount, visit)
+    for fold in keys.indices.flatMap(book.folds) {
+      body(fold.prefix.last.second, second)
+      fold.pickedEntries.forEachEntry(width: RowStamp.wordCount + inputs.count, visit)
     }
     // The keys of nested windows have no second column.
-    if selected == nil { ledger.forEachMark { body($0.second) } }
+    if selected == nil { ledger.forEachMark { body($0.second, second) } }
   }
 
   /// The rows that belong in the book. The windows of the others are marked as changed.

@@ -24,10 +24,10 @@ struct RemovedPartitions {
 // A flush removes the partitions of a stream of the 3.3 syntax that have neither rows nor tables. That changes no
 // result: an empty partition differs from an unknown one only for rows near expiry, which first bring it back.
 extension WindowStreamCore {
-  func removeUnusedPartitions() throws -> Bool {
-    guard source.family != nil, !query.keys.isEmpty, earlyOutputs.isEmpty else { return false }
+  func removeUnusedPartitions(erases: Bool) throws -> Bool {
+    guard source.family != nil || erases, !query.keys.isEmpty, earlyOutputs.isEmpty else { return false }
     collectChanges()
-    let unused = agenda.changes.isEmpty ? try unusedPartitions() : []
+    let unused = agenda.changes.isEmpty ? try unusedPartitions(readsTable: erases) : []
     guard !unused.isEmpty else { return false }
     let numbers = book.partitionNumbers
     // The old number of each partition, by its new one.
@@ -47,7 +47,8 @@ extension WindowStreamCore {
   }
 
   /// The partitions without rows, tables, timers and borders that still matter, ascending.
-  private func unusedPartitions() throws -> [Int] {
+  /// - Parameter readsTable: whether it looks for the rows of keys that do not follow from the tables.
+  private func unusedPartitions(readsTable: Bool) throws -> [Int] {
     guard let limit = threshold else { return [] }
     let timed = Set(agenda.clockRule.waiting.union(agenda.clockRule.due).map(\.partition))
     // The results before this tick are final, whatever a partition remembers.
@@ -59,6 +60,14 @@ extension WindowStreamCore {
         && !timed.contains(partition)
     }
     guard !empty.isEmpty else { return [] }
+    if readsTable, !readsClock, !source.source.areTags(query.keyColumns), ledger.formerTags.isEmpty {
+      var unused: Set<Int> = Set(empty)
+      try source.forEachBatchBeforePendingSteps(0...clock.precision.ticksMax, of: nil, rowsMax: 1 << 16) { rows in
+        let rows: SeriesSource.Rows = try filtered(try source.adding(query.keyColumns, to: rows), 0)
+        unused.subtract(try knownPartitions(of: rows, now: 0))
+      }
+      return unused.sorted()
+    }
     if let index = tableKeyIndex {
       let names = Set(source.tables.map(\.name))
       return empty.filter { !names.contains(key($0)[index].letters ?? "") }

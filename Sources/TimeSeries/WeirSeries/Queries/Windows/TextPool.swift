@@ -46,22 +46,25 @@ final class TextPool {
   }
 
   /// Frees the numbers that no word refers to, if the pool has doubled since it last did. Other numbers stay valid.
-  /// - Parameter forEachWord: visits all words that are in use. Their form need not be known.
+  /// - Parameter forEachWord: visits all words that are in use.
   /// - Returns: whether it has looked for such numbers.
   @discardableResult
-  func removeUnused(besides forEachWord: (_ keep: (Word) -> Void) -> Void) -> Bool {
+  func removeUnused(besides forEachWord: (_ keep: (Word, ValueForm) -> Void) -> Void) -> Bool {
     guard texts.count - unused.count >= collectedCountMin else { return false }
     var kept = [String](repeating: "", count: texts.count)
     func keep(_ number: Word) { if number >= 0, number < kept.count { kept[Int(number)] = texts[Int(number)] } }
-    forEachWord { word in
-      keep(word)
-      keep(word &- ValueForm.pooledWords.lowerBound)
-      if word & 1 == 1 { keep(word >> 1) }
+    forEachWord { word, form in
+      if form == .text { keep(word) }
+      if form == .unsigned { keep(word &- ValueForm.pooledWords.lowerBound) }
+      if form.isDecimal, word & 1 == 1 { keep(word >> 1) }
     }
     setTexts(kept)
     collectedCountMin = max(1 << 12, 2 * (texts.count - unused.count))
     return true
   }
+
+  /// Makes the next `removeUnused` look, however few texts there are.
+  func requireCollection() { collectedCountMin = 0 }
 
   func text(_ number: Int64) -> String { texts[Int(number)] }
 

@@ -74,7 +74,7 @@ extension SeriesSite {
   /// Prepares the streams that read the stores of a database through virtual tables.
   /// - Returns: by store, the rows before a tick that these streams still need.
   private func prepareVirtualReaders(
-    of database: SeriesDatabase, before tick: Int64, sealedBytesMin: Int
+    of database: SeriesDatabase, before tick: Int64, sealedBytesMin: Int, erases: Bool
   ) -> [ObjectIdentifier: RetainedTimes] {
     let precision = database.precision
     let (time, unit) = (precision.stored(tick), precision.stored(Int64(1)))
@@ -85,7 +85,7 @@ extension SeriesSite {
       }
       var seen: Set<ObjectIdentifier> = []
       let stores = links.map(\.origin.store).filter { seen.insert(ObjectIdentifier($0)).inserted }
-      if stores.contains(where: { $0.meteredBytes >= sealedBytesMin }) { stream.evictClosedWindows() }
+      if stores.contains(where: { $0.meteredBytes >= sealedBytesMin }) { stream.evictClosedWindows(erases: erases) }
       guard stores.contains(where: { $0.hasRows(before: time) }) else { continue }
       var needed = RetainedTimes()
       stream.expireRows(before: tick, retaining: &needed, now: now)
@@ -120,7 +120,8 @@ extension SeriesSite {
     try admitReaders(to: database) { read.reduce(0) { $0 + $1.count } }
     let loading = Set(network.loads.map { ObjectIdentifier($0.source.store) })
     var plans: [StorePlan] = []
-    var ofVirtualTables = prepareVirtualReaders(of: database, before: firstTick, sealedBytesMin: sealedBytesMin)
+    var ofVirtualTables = prepareVirtualReaders(
+      of: database, before: firstTick, sealedBytesMin: sealedBytesMin, erases: compactsBelow == 0)
     let hasVirtualReaders: Bool = !network.virtualReaders.isEmpty
     try lock.released {
       let stores = database.stores
@@ -130,7 +131,7 @@ extension SeriesSite {
         // A stream that is taking in its history may need any row.
         if loading.contains(ObjectIdentifier(store)) { retained.add(.min...firstTick, of: nil, database.precision) }
         for stream in readers[ObjectIdentifier(store)] ?? [] {
-          if seals { stream.evictClosedWindows() }
+          if seals { stream.evictClosedWindows(erases: compactsBelow == 0) }
           if expires { stream.expireRows(before: firstTick, retaining: &retained, now: now) }
         }
         if expires, readers[ObjectIdentifier(store)] == nil, !hasVirtualReaders,

@@ -7,7 +7,7 @@ import WeirTables
 struct MergePolicy {
   private let span: Int64
   /// For `compact database`: the number of the first file that it has written itself. It merges any two small segments
-  /// of a span, and rewrites everything with dead rows.
+  /// of a span, and rewrites everything with dead rows, with a dropped column, or without summaries.
   private let compactedBelow: Int?
   /// The shared files whose segments are rewritten.
   private let sparseFiles: Set<Int>
@@ -68,5 +68,13 @@ struct MergePolicy {
   private func isSparse(_ view: SegmentView) -> Bool {
     let summary = view.segment.summary
     return view.liveCount * (compactedBelow == nil ? 2 : 1) < summary.rowCount || sparseFiles.contains(summary.number)
+      || compactedBelow != nil && isOutdated(view)
+  }
+
+  private func isOutdated(_ view: SegmentView) -> Bool {
+    // A damaged segment cannot be rewritten. The queries that need it report that.
+    guard let file = try? view.segment.index().file else { return false }
+    return view.fileColumns.count { $0 != nil } < file.columnTypes.count
+      || file.summaries == nil && file.rowCount >= SegmentDraft.summarizedSegmentRowsMin
   }
 }
