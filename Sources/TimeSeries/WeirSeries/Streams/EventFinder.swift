@@ -315,7 +315,7 @@ struct EventFinder {
     if core.states[partition].horizon == nil { core.states[partition].written.formUnion(leading) }
   }
 
-  /// The closings that the open windows would have now. The windows stay open.
+  /// The closings that the open windows would have without a watermark. The windows stay open.
   func earlyClosings() -> [StreamOccasion] {
     guard rules.computesClosings, let limit = core.threshold else { return [] }
     var events: [TriggerEvent] = []
@@ -325,7 +325,9 @@ struct EventFinder {
       events.append(TriggerEvent(partition: partition, occasion: closing, place: place))
     }
     for place in core.book.firstOpenPlace(in: partition, limit)..<windowCount
-    where core.query.program.qualifies(window(place)) {
+    where core.query.program.qualifies(window(place))
+      && (core.query.program.rule.isInterval || core.book.isClosed(place, partition, .max))
+    {
       if let rule = core.gaps?.rule, place > 0 {
         let gap = intervals(from: rule.next(after: window(place - 1).start), before: window(place).start, rule)
         for empty in gap where core.query.program.closingTick(of: empty) >= limit { append(empty, at: nil) }

@@ -192,13 +192,15 @@ final class EventStreamCore: StreamCore {
     isHistory = true
     defer { isHistory = false }
     try takeStored(rows, now: now)
-    guard !plan.legacy.withholdsLastHistoryInterval, plan.trigger.windows?.program.rule.isInterval == true else {
-      return
-    }
+    guard !plan.legacy.withholdsLastHistoryInterval, let rule = plan.trigger.windows?.program.rule,
+      rule.isInterval || rule.isState && windows != nil
+    else { return }
     for (number, group) in groups.enumerated() {
       let closings =
         try withWindows(of: number) { EventFinder($0, rules).earlyClosings() } ?? group.nested?.earlyClosings()
-      if plan.options.countsDeleted { withWindows(of: number) { EventFinder($0, rules).noteEarlyResults() } }
+      if plan.options.countsDeleted, rule.isInterval {
+        withWindows(of: number) { EventFinder($0, rules).noteEarlyResults() }
+      }
       try handle(closings ?? [], number, now)
     }
     try finishStep()
