@@ -99,7 +99,12 @@ final class StreamNetwork {
     /// Whether the rows of a statement that has only added rows may wait. `statements` then notes it.
     func admits(_ change: SeriesChange) -> Bool {
       let store: RowStore = change.store
-      guard !needsStatements, !store.needsAnnouncing, store.count - store.announcedCount < rowsMax else { return false }
+      // Each batch of joined statements visits all its partitions, and may compute a result for each.
+      let countMax: Int =
+        statements == nil ? rowsMax : max(rowsMax, min(24 * store.lines.count, 4 * StreamNetwork.rowsMax))
+      guard !needsStatements, !store.needsAnnouncing, store.count - store.announcedCount < countMax else {
+        return false
+      }
       guard let statements else { return true }
       guard ignoresLateRows else { return statements.admit(change, ignoring: nil) }
       return statements.admit(change) { table in ofChild[table].map { whole + $0 } ?? whole }

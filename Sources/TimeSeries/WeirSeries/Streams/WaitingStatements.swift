@@ -9,8 +9,10 @@ import WeirTables
 final class WaitingStatements {
   /// For each statement, the number of rows that have waited up to its end.
   private var ends: [Int] = []
-  /// By table, the stored time of its latest waiting row. Only streams that ignore late rows need it.
-  private var lastTimes: [Int32: Int64] = [:]
+  /// By table, the stored time of its latest waiting row, or `Int64.min`. Only streams that ignore late rows need it.
+  private var lastTimes: [Int64] = []
+  /// The tables that have such a time.
+  private var tables: [Int] = []
 
   /// Each statement may become a step, and a step that reads rows back visits all later steps.
   private static let statementsMax: Int = 1024
@@ -24,12 +26,16 @@ final class WaitingStatements {
     if let ignoring {
       let column: Vector = store.columns[0]
       defer { withExtendedLifetime(column) {} }
+      lastTimes += repeatElement(.min, count: max(0, max(1, store.lines.count) - lastTimes.count))
+      let times = column.pointer(Int64.self)
       for row in change.inserted {
-        let time: Int64 = column.pointer(Int64.self)[row]
-        let table: Int32 = store.isFamily ? store.owners[row] : 0
-        guard lastTimes.updateValue(time, forKey: table) ?? .min <= time,
-          !ignoring(table).contains(where: { $0.mayIgnoreRow(at: time, of: table) })
+        let (time, table): (Int64, Int32) = (times[row], store.isFamily ? store.owners[row] : 0)
+        let last: Int64 = lastTimes[Int(table)]
+        // A row after one that has waited is later than all that the streams have had from its table.
+        guard last > .min ? last <= time : !ignoring(table).contains(where: { $0.mayIgnoreRow(at: time, of: table) })
         else { return false }
+        if last == .min { tables.append(Int(table)) }
+        lastTimes[Int(table)] = time
       }
     }
     ends.append(store.count - store.announcedCount)
@@ -40,7 +46,8 @@ final class WaitingStatements {
   /// - Parameter first: the number of the first row that has waited.
   /// - Returns: for each statement the number of the row after its last one.
   func takeEnds(from first: Int) -> [Int] {
-    if !lastTimes.isEmpty { lastTimes = [:] }
+    for table in tables { lastTimes[table] = .min }
+    tables.removeAll(keepingCapacity: true)
     guard !ends.isEmpty else { return [] }
     defer { ends.removeAll(keepingCapacity: true) }
     return ends.map { first + $0 }

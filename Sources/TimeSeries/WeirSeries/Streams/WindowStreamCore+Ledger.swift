@@ -181,6 +181,7 @@ extension WindowStreamCore {
   /// - Parameter now: nanoseconds since 1970.
   func knownPartitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
     if let selected { return [Int](repeating: selected, count: rows.count) }
+    if let known = (book as? SequenceBook)?.cachedPartitions(of: rows.tables) { return known.map { Int($0) } }
     let finder = PartitionFinder(query.encoder, source.source)
     finder.restore(book.partitionNumbers)
     return try finder.knownPartitions(of: rows, now: clock.precision.ticks(ofNanoseconds: now))

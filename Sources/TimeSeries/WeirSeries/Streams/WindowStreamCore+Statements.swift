@@ -121,43 +121,71 @@ extension WindowStreamCore {
     var rows: SeriesSource.Rows = rows
     if let kept { try rows.keep(kept) }
     guard rows.count > 0 else { return [] }
-    let encoded: RowEncoder.Rows = try query.encoder.encode(rows.batch(now: tick), tables: rows.tables)
+    let columns: WordColumns = try WordColumns(rows, query.encoder, Intake(now: tick), firstCopy: nil)
+    defer { withExtendedLifetime(columns) {} }
     let program: PartitionProgram = query.program
     // A row without a state extends a window only under `extend(1)`.
-    var allRowsExtend: Bool = true
-    if case .state(let rule) = program.rule { allRowsExtend = rule.side == .previous }
+    var states: (words: UnsafePointer<Word>, stride: Int, null: Word)?
+    if case .state(let rule) = program.rule, rule.side != .previous,
+      case let (words, stride) = columns.input(rule.input)
+    {
+      states = (UnsafePointer(words), stride, program.inputs[rule.input].nullWord)
+    }
     let lead: Int64 = program.closesWithLastRow ? 1 : 0
-    var numbers: PartitionNumbers = PartitionNumbers()
+    let (numbers, partitions) = try tailNumbers(of: rows, now: tick)
+    let sequences: SequenceBook? = book as? SequenceBook
+    tails = partitions.map { partition in
+      guard let sequences, let partition else { return Tail() }
+      return tail(of: partition, in: sequences, allRowsExtend: states == nil, lead: lead)
+    }
+    let (times, lastEarlier) = (columns.times.pointer(Word.self), historyEnd ?? .min)
     var arrivals: [Arrival] = []
     arrivals.reserveCapacity(rows.count)
     var statement: Int = 0
-    encoded.words.withUnsafeBufferPointer { words in
-      encoded.keys.withUnsafeBufferPointer { keys in
-        guard let start = words.baseAddress else { return }
-        for index in 0..<encoded.count {
-          while ends[statement] <= kept?[index] ?? index { statement += 1 }
-          let key = UnsafeBufferPointer(rebasing: keys[index * encoded.keyCount..<(index + 1) * encoded.keyCount])
-          let number: Int = numbers.number(of: key)
-          if number == tails.count { tails.append(tail(of: key, allRowsExtend: allRowsExtend, lead: lead)) }
-          let row: UnsafePointer<Word> = start + index * encoded.width
-          if (row[0], row[1]) > (tails[number].time, tails[number].table) {
-            tails[number].time = row[0]
-            tails[number].table = row[1]
-          } else {
-            isAlone[statement] = true
-          }
-          if row[0] <= historyEnd ?? .min { isAlone[statement] = true }
-          let extends: Bool = allRowsExtend || program.hasState(row)
-          arrivals.append(Arrival(tail: number, statement: statement, closingTick: extends ? row[0] - lead : .min))
-        }
+    for (index, table) in rows.tables.enumerated() {
+      while ends[statement] <= kept?[index] ?? index { statement += 1 }
+      let (number, time) = (Int(numbers[index]), times[index])
+      if (time, table) > (tails[number].time, tails[number].table) {
+        tails[number].time = time
+        tails[number].table = table
+      } else {
+        isAlone[statement] = true
       }
+      if time <= lastEarlier { isAlone[statement] = true }
+      let extends: Bool = states.map { $0.words[index * $0.stride] != $0.null } ?? true
+      arrivals.append(Arrival(tail: number, statement: statement, closingTick: extends ? time - lead : .min))
     }
     return arrivals
   }
 
+  /// Numbers the partitions of some rows in the order of their first rows.
+  /// - Returns: the number of each row, and for each number the partition in the book; nil for a new one.
+  private func tailNumbers(of rows: SeriesSource.Rows, now: Int64) throws -> (numbers: [Int32], partitions: [Int?]) {
+    var (numbers, partitions): ([Int32], [Int?]) = ([], [])
+    numbers.reserveCapacity(rows.count)
+    if 8 * rows.count >= book.keys.count, let cached = (book as? SequenceBook)?.cachedPartitions(of: rows.tables) {
+      var ofPartition: [Int32] = Array(repeating: -1, count: book.keys.count)
+      for partition in cached {
+        if ofPartition[Int(partition)] < 0 {
+          ofPartition[Int(partition)] = Int32(partitions.count)
+          partitions.append(Int(partition))
+        }
+        numbers.append(ofPartition[Int(partition)])
+      }
+      return (numbers, partitions)
+    }
+    let known: PartitionNumbers = book.partitionNumbers
+    var own: PartitionNumbers = PartitionNumbers()
+    try query.encoder.forEachKey(rows.batch(now: now)) { _, key in
+      let number: Int = own.number(of: key)
+      if number == partitions.count { partitions.append(known.knownNumber(of: key)) }
+      numbers.append(Int32(number))
+    }
+    return (numbers, partitions)
+  }
+
   /// - Parameter lead: the ticks by which the closing tick of a window precedes its end.
-  private func tail(of key: UnsafeBufferPointer<Word>, allRowsExtend: Bool, lead: Int64) -> Tail {
-    guard let book = book as? SequenceBook, let partition = book.numbers.knownNumber(of: key) else { return Tail() }
+  private func tail(of partition: Int, in book: SequenceBook, allRowsExtend: Bool, lead: Int64) -> Tail {
     var tail: Tail = Tail()
     if let last = book.lines[partition].rows.last {
       tail.time = last.time

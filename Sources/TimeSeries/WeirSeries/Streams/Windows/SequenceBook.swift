@@ -10,7 +10,23 @@ final class SequenceBook: WindowBook {
   /// Whether rows may be in another partition than their present tags say.
   var hasMovedRows = false
 
-  init(_ program: PartitionProgram, _ encoder: RowEncoder) { (self.program, self.encoder) = (program, encoder) }
+  /// Whether `tbname` is the only key. A table then keeps its partition, which `partitionsOfTables` has; -1 for none.
+  private let isPartedByTable: Bool
+  private var partitionsOfTables: [Int32] = []
+
+  init(_ program: PartitionProgram, _ encoder: RowEncoder, _ source: SeriesSource) {
+    self.program = program
+    self.encoder = encoder
+    isPartedByTable = encoder.keys.count == 1 && encoder.keys[0].column == source.columns.count - 1
+  }
+
+  /// The partitions of some tables, if all are known without computing a key.
+  func cachedPartitions(of tables: [Word]) -> [Int32]? {
+    let known: [Int32] = partitionsOfTables
+    guard !known.isEmpty, Shortcut.blocks.isOn else { return nil }
+    let found: [Int32] = tables.map { $0 < known.count ? known[Int($0)] : -1 }
+    return found.contains(-1) ? nil : found
+  }
 
   var keys: PartitionNumbers.Keys { numbers.keys }
   var partitionNumbers: PartitionNumbers { numbers }
@@ -22,6 +38,11 @@ final class SequenceBook: WindowBook {
 
   func setPartitionNumbers(_ numbers: PartitionNumbers) {
     self.numbers = numbers
+    partitionsOfTables = []
+    addLines()
+  }
+
+  private func addLines() {
     if lines.isEmpty { lines.reserveCapacity(numbers.keys.count) }
     while lines.count < numbers.keys.count { lines.append(PartitionLine(program)) }
   }
@@ -30,7 +51,7 @@ final class SequenceBook: WindowBook {
     precondition(touched.numbers.isEmpty, "the changes would belong to another partition")
     lines.swapAt(partition, lines.count - 1)
     lines.removeLast()
-    numbers = PartitionNumbers(count: lines.count)
+    setPartitionNumbers(PartitionNumbers(count: lines.count))
   }
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool {
@@ -77,12 +98,19 @@ final class SequenceBook: WindowBook {
     if let partition = intake.partition {
       return try add(columns, to: [Int32](repeating: Int32(partition), count: rows.count), intake)
     }
+    if let known = cachedPartitions(of: rows.tables) { return try add(columns, to: known, intake) }
     // Keys that are tags are computed once for each table, if the tables have several rows.
     let tableCount = Int(rows.tables.max() ?? 0) + 1
-    if encoder.keysAreTags, !encoder.keys.isEmpty, Shortcut.blocks.pays(rows.count, from: 2 * tableCount) {
-      return try add(columns, to: try partitions(of: rows, tableCount: tableCount, now: intake.now), intake)
+    let found: [Int32] =
+      encoder.keysAreTags && !encoder.keys.isEmpty && Shortcut.blocks.pays(rows.count, from: 2 * tableCount)
+      ? try partitions(of: rows, tableCount: tableCount, now: intake.now)
+      : try partitions(of: rows.batch(now: intake.now))
+    // A stream on one child of many needs no element for each of the others.
+    if isPartedByTable, tableCount <= 16 * keys.count {
+      partitionsOfTables += repeatElement(-1, count: max(0, tableCount - partitionsOfTables.count))
+      for (table, partition) in zip(rows.tables, found) { partitionsOfTables[Int(table)] = partition }
     }
-    return try add(columns, to: try partitions(of: rows.batch(now: intake.now)), intake)
+    return try add(columns, to: found, intake)
   }
 
   /// Partitions get their numbers by the order in which rows come, whatever their times are.
@@ -90,7 +118,7 @@ final class SequenceBook: WindowBook {
     var partitions: [Int32] = []
     partitions.reserveCapacity(batch.count)
     try encoder.forEachKey(batch) { _, key in partitions.append(Int32(numbers.number(of: key))) }
-    if lines.count < keys.count { setPartitionNumbers(numbers) }
+    if lines.count < keys.count { addLines() }
     return partitions
   }
 

@@ -101,7 +101,7 @@ extension PartitionProgram {
   /// A book without rows.
   func makeBook(_ encoder: RowEncoder, _ source: SeriesSource) -> any WindowBook {
     if case .interval(let rule) = self.rule { return IntervalBook(self, rule, encoder, source) }
-    return SequenceBook(self, encoder)
+    return SequenceBook(self, encoder, source)
   }
 
   /// Whether a window gets no more rows in time.
