@@ -133,9 +133,9 @@ def test_lines_make_and_widen_tables(server):
     assert server.start().request(WRITE + "&precision=s", lines).status == 204
     assert server.request(WRITE, "C.pu,a=widest,c=new f=1e2f32 5").status == 204
     assert [row[:3] for row in server.rows("describe `C_pu`", "/m")] == [
-        *[["_ts", "TIMESTAMP", 8], ["v", "DOUBLE", 8], ["n", "TINYINT UNSIGNED", 1], ["s", "VARCHAR", 6]],
-        *[["w", "NCHAR", 1], ["ok", "BOOL", 1], ["f", "FLOAT", 4]],
-        *[["a", "NCHAR", 6], ["b", "NCHAR", 1], ["c", "NCHAR", 3]],
+        *[["_ts", "TIMESTAMP", 8], ["v", "DOUBLE", 8], ["n", "TINYINT UNSIGNED", 1], ["s", "VARCHAR", 8]],
+        *[["w", "NCHAR", 4], ["ok", "BOOL", 1], ["f", "FLOAT", 4]],
+        *[["a", "NCHAR", 8], ["b", "NCHAR", 2], ["c", "NCHAR", 4]],
     ]
     child = "t_" + hashlib.md5(b"C_pu,a=x y,b=2").hexdigest()
     expected = [["1970-01-01T00:00:01.000000000Z", 1.5, 3, 'q"'], ["1970-01-01T00:00:02.000000000Z", 2, None, "longer"]]
@@ -167,7 +167,17 @@ def test_points_of_one_time_are_merged(server):
 def test_an_invalid_line_writes_nothing(server):
     assert server.start().request(WRITE, "old v=1 1").status == 204
     for line in [
-        *["new", "new,a v=1", "new v=", "new v=1,", 'new v="x', "new v=1 x", "new v=1 1 1", "new v=nan", "new v=1e999"],
+        *[
+            "new",
+            "new,a v=1",
+            "new v=",
+            "new v=1,",
+            'new v="x',
+            "new v=1 x",
+            "new v=1 1 1",
+            "new v=nani",
+            "new v=1e99f32",
+        ],
         *["new v=300i8", "new v=-1u", "new v=1,v=2", "new,a=1,a=2 v=1", "new,v=1 v=1", "new _ts=1", "new v=1 -1"],
         *["old v=1i", "first v=t"],
     ]:

@@ -69,7 +69,7 @@ class Run:
     def check(self, plain: "Run | None" = None) -> None:
         try:
             self._execute()
-            tables, topics, streams = SourceCheck(self), TopicCheck(), StreamCheck()
+            tables, topics, streams = SourceCheck(self), TopicCheck(self.plan.is_served), StreamCheck()
             expected, latest, lagging = {}, {}, set()
             for index, answers in self.answers.items():
                 self.index, step = index, self.plan.steps[index]
@@ -210,9 +210,11 @@ class SourceCheck:
 
 
 class TopicCheck:
-    """A topic delivers each written row once. A consumer of a server also gets the rows that were there before."""
+    """A topic delivers each written row once. A consumer of a server also gets the rows that were there before,
+    and only the values that a statement names."""
 
-    def __init__(self):
+    def __init__(self, is_served: bool):
+        self.is_served = is_served
         self.owed: dict[str, Counter] = {}
         self.optional: dict[str, Counter] = {}
         self.rows: dict[tuple, Row] = {}
@@ -221,7 +223,8 @@ class TopicCheck:
         for topic, source in step.topics.items():
             is_new = topic not in self.owed
             owed, optional = self.owed.setdefault(topic, Counter()), self.optional.setdefault(topic, Counter())
-            for row in step.rows.values() if is_new else step.change.inserted:
+            new = step.change.written if self.is_served else step.change.inserted
+            for row in step.rows.values() if is_new else new:
                 if belongs(row, source) and row.v is not None and row.v >= 3:
                     # A row that comes again with the same values is no change for `subscribeTable`.
                     is_optional = is_new or self.rows.get(row.key) == row

@@ -114,6 +114,11 @@ class NewerModel(StreamModel):
         for partition, window in self._all_windows() if self.is_interval or self.stream.inner == "interval" else ():
             if not window.is_closed and window.is_long_enough:
                 self._compute(partition, window)
+        # So are its states that have a successor.
+        for partition, group in self.groups.items() if self.stream.kind == "state" and not self.stream.inner else ():
+            for window in list(group.windows.values())[:-1]:
+                if not window.is_closed and self._is_long_enough(window):
+                    self._compute(partition, window)
         return self.allowed
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:

@@ -275,8 +275,8 @@ class Plan:
             self._add(request, Change(inserted=inserted, written=written), reads=reads)
 
     def _earlier_versions(self, given: dict) -> list[dict]:
-        """Other values for the key of a row, earlier in its statement. Only topics see them."""
-        if not self.repeats_keys or self.topics or self._chance.random() < 0.5:
+        """Other values for the key of a row, earlier in its statement. No reader sees them."""
+        if not self.repeats_keys or self._chance.random() < 0.5:
             return []
         return [{name: 7 if name in ("s", "v") else value for name, value in given.items()}]
 

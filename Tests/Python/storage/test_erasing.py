@@ -196,3 +196,37 @@ def test_the_recipe_of_another_kind_of_table(kind: str) -> None:
     assert holders()
     run(recipe)
     assert holders() == [] and run(query).splitlines()[-1] == '["kept"]'
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "count(email) n, sum(v) total from m interval(1m)",
+        "last(email) n from m session(ts, 1m)",
+        "count(*) n from m partition by email interval(1m)",
+        "count(*) n from m partition by tbname state_window(email)",
+    ],
+)
+def test_a_stream_forgets_a_deleted_string(query: str) -> None:
+    # The value 2 is also the number that the stream gives to its first string.
+    run(f"""create database d; use d; create stable m (ts timestamp, email varchar(20), v int) tags (g int);
+        create stream s into o as select _wstart, {query};
+        insert into t using m tags (1) values (1000, '{SECRET}', 2) (2000, 'kept', 2) (900000, 'kept', 2);
+        flush database d;""")
+    assert holders()
+    run("""use d; delete from t where ts = 1000; delete from o;
+        names = exec table_name from information_schema.ins_tables where stable_name = 'o';
+        for (name in names) runScript("drop table `" + name + "`")
+        compact database d;""")
+    assert holders() == []
+    assert run("use d; insert into t values (990000, 'new', 1); exec status from information_schema.ins_streams") == (
+        '["ready"]'
+    )
+
+
+def test_a_dropped_column_of_a_super_table_is_erased() -> None:
+    run(f"""create database d; create stable d.m (ts timestamp, email varchar(20), v int) tags (g int);
+        insert into d.t using d.m tags (1) values (1000, '{SECRET}', 12); flush database d;""")
+    assert holders()
+    assert run("alter stable d.m drop column email; compact database d; exec sum(v) from d.m") == "12"
+    assert holders() == []
