@@ -159,7 +159,10 @@ extension Lowerer {
       collector.visit(query)
       // In a union a parameter stands for its literal. A single `select ?` returns any value of the script language.
       let isUnion = !query.setOperations.isEmpty
-      return !collector.names.contains { isVariable($0, scope) && !(isUnion && ScriptParameters.isVariableName($0)) }
+      // A parameter of a TDengine client always does.
+      return !collector.names.contains {
+        isVariable($0, scope) && !(isUnion && ScriptParameters.isVariableName($0)) && !$0.hasPrefix("_parameter_")
+      }
     }
     return query.items.contains { item in
       if takesFunctionAsValue(item.expression, scope) { return session.timeSeries?.understands(query) == true }
