@@ -29,12 +29,30 @@ flushStreaming()
 """
 KEYED: str = "result([SYMBOL, DOUBLE])"
 TIMED: str = "result([TIMESTAMP, DOUBLE])"
+JOINED: str = "result([TIMESTAMP, SYMBOL, DOUBLE])"
 
 
-def join(call: str) -> str:
-    return f"""e = {call}
+def join(kind: str, arguments: str, right: str = "quotes") -> str:
+    """A join of `ticks` with the rows of the table `right`."""
+    return f"""e = create{kind}JoinEngine(`e, ticks, quotes, {arguments})
         feed(appendForJoin{{e, true}})
-        subscribeTable(tableName=`quotes, handler=appendForJoin{{e, false}}, msgAsTable=true, hash=0)"""
+        subscribeTable(, `{right}, `right, handler=appendForJoin{{e, false}}, msgAsTable=true, hash=0)"""
+
+
+def monitor(listener: str) -> str:
+    """An event-processing engine that gets an event for each tick, and has one listener."""
+    return f"""class Tick {{ price :: DOUBLE; def Tick(p) {{ price = p }} }}
+        class Watch : CEPMonitor {{
+            def seen(tick) {{ insert into results values (`A, same(tick.price)) }}
+            def rang() {{ if (size(ticks) > 0) insert into results values (`A, same(1.0)) }}
+            def onload() {{ addEventListener({listener}) }}
+        }}
+        {KEYED}
+        share streamTable(1:0, `type`bytes, [STRING, BLOB]) as events
+        e = createCEPEngine(`e, <Watch()>, events, [Tick])
+        subscribeTable(tableName=`events, handler=e, msgAsTable=true)
+        def send(serializer, m) {{ for (p in m.price) appendEvent(serializer, Tick(p)) }}
+        feed(send{{streamEventSerializer(`s, [Tick], events)}})"""
 
 
 # The script that sets up each receiver, and the least number of results for the six rows of WRITE.
@@ -55,26 +73,69 @@ RECEIVERS: dict[str, tuple[str, int]] = {
         "feed(createAnomalyDetectionEngine(`e, <[same(price) > 0]>, ticks, result([TIMESTAMP, INT, STRING]), `time))",
         6,
     ),
-    "lookup join": (join(f"createLookupJoinEngine(`e, ticks, quotes, {KEYED}, <same(ticks.price)>, `sym)"), 6),
-    "asof join": (
-        join(
-            "createAsofJoinEngine(`e, ticks, quotes, result([TIMESTAMP, SYMBOL, DOUBLE]), <same(ticks.price)>, `sym, "
-            "`time)"
-        ),
+    "daily": (
+        f"feed(createDailyTimeSeriesEngine(`e, 1000, 1000, <total(price)>, ticks, {TIMED}, `time, "
+        "sessionBegin=00:00:00, sessionEnd=12:00:00))",
         5,
     ),
+    "time bucket": (
+        f"feed(createTimeBucketEngine(`e, 00:00:00 + 0..5, <total(price)>, ticks, {TIMED}, `time))",
+        5,
+    ),
+    "threshold": (f"feed(createThresholdEngine(`e, 1, <total(price)>, ticks, {TIMED}, `price, , `time))", 6),
+    "dual ownership": (
+        "feed(createDualOwnershipReactiveStateEngine(`e, <same(price)>, <round(price, 1)>, ticks, "
+        "result([SYMBOL, TIMESTAMP, DOUBLE, DOUBLE]), `sym, `time))",
+        6,
+    ),
+    "narrow": (
+        "feed(createNarrowReactiveStateEngine(`e, <same(price)>, `m, ticks, result([SYMBOL, STRING, DOUBLE]), `sym))",
+        6,
+    ),
+    "sparse": (
+        'rules = table([`A] as sym, ["same(price)"] as formula, [`m] as outputMetricKey)\n'
+        "feed(createSparseReactiveStateEngine(`e, rules, ticks, result([SYMBOL, STRING, DOUBLE]), `sym))",
+        6,
+    ),
+    "stateless": (
+        """rules = table(['same("A:m")'] as formula, ["A:n"] as outputMetricKey, [""] as triggerOn, [NULL] as filter)
+        e = createReactiveStatelessEngine(`e, rules, result([STRING, STRING, DOUBLE]))
+        feed(createNarrowReactiveStateEngine(`n, <price>, `m, ticks, e, `sym))""",
+        1,
+    ),
+    "rule": (
+        "feed(createRuleEngine(`e, dict([string(NULL)], [[<same(price) < 0>]]), ticks, [`sym], result([SYMBOL, INT])))",
+        6,
+    ),
+    "lookup join": (join("Lookup", f"{KEYED}, <same(ticks.price)>, `sym"), 6),
+    "asof join": (join("Asof", f"{JOINED}, <same(ticks.price)>, `sym, `time"), 5),
+    "equi join": (join("Equi", f"{JOINED}, <same(ticks.price)>, `sym, `time", right="ticks"), 6),
+    "left semi join": (join("LeftSemi", f"{KEYED}, <same(ticks.price)>, `sym"), 6),
+    "snapshot join": (
+        join("Snapshot", "result([SYMBOL, TIMESTAMP, TIMESTAMP, DOUBLE]), <same(ticks.price)>, `sym, `time"),
+        6,
+    ),
+    "window join": (join("Window", f"{JOINED}, -1000:0, <total(quotes.price)>, `sym, `time"), 5),
+    "nearest join": (join("Nearest", f"{JOINED}, 2, <total(quotes.price)>, `sym, `time"), 5),
+    "event listener": (monitor('seen, "Tick", <same(Tick.price) > 0>'), 6),
+    "event timer": (monitor("rang, wait=20ms"), 1),
+    "broadcast": (f"feed(createStreamBroadcastEngine(`d, ticks, [reactive(`e, {KEYED}), quotes]))", 6),
     "dispatch": (f"feed(createStreamDispatchEngine(`d, ticks, `sym, [reactive(`e, {KEYED})]))", 6),
     "stream filter": (
-        "feed(streamFilter(`f, ticks, dict(`condition`handler, [<same(price) > 0>, result([TIMESTAMP, SYMBOL, DOUBLE])"
-        "])))",
+        f"feed(streamFilter(`f, ticks, dict(`condition`handler, [<same(price) > 0>, {JOINED}])))",
         6,
     ),
     "subscription filter": (
-        "subscribeTable(tableName=`ticks, handler=result([TIMESTAMP, SYMBOL, DOUBLE]), msgAsTable=true, "
+        f"subscribeTable(tableName=`ticks, handler={JOINED}, msgAsTable=true, "
         "filter=def (m) { return select * from m where same(price) > 0 })",
         6,
     ),
     "timer": (f"feed(createTimeSeriesEngine(`e, 20, 20, <total(price)>, ticks, {TIMED}, useSystemTime=true))", 1),
+    "cross-section timer": (
+        f"feed(createCrossSectionalEngine(`e, <total(price)>, ticks, {TIMED}, `sym, `interval, 20))",
+        1,
+    ),
+    "join timer": (join("Window", f"{JOINED}, -20:0, <total(quotes.price)>, `sym, useSystemTime=true"), 1),
     "engine of a job": (
         f"getJobReturn(submitJob(`j, , def () {{ feed(reactive(`e, {KEYED})); return 1 }}), true); cancelJob(`j)",
         6,
@@ -212,3 +273,42 @@ def test_dropping_an_engine_ends_its_timer(owner: weir.Session) -> None:
         f = createTimeSeriesEngine(`f, 20, 20, <total(price)>, ticks, results, useSystemTime=true)
         insert into f values {ROW}""")
     wait_for(lambda: owner.run("size(results)") == 1)
+
+
+@pytest.mark.parametrize("kind", ENDLESS)
+def test_an_interrupted_drop_ends_a_metric_after_a_dispatch_engine(
+    owner: weir.Session, kind: str, capfd: pytest.CaptureFixture[str]
+) -> None:
+    entered: threading.Event = define_stuck(owner, kind)
+    owner.run(f"""
+        e = createReactiveStateEngine(`e, <stuck(price)>, ticks, {KEYED}, `sym)
+        d = createStreamDispatchEngine(`d, ticks, `sym, [e])
+        for (i in 0:3) insert into d values {ROW}""")
+    assert entered.wait(120)
+    with owner.session() as other:
+
+        def interrupt() -> None:
+            wait_for(lambda: owner.run("size(getStreamEngineList())") == 1)
+            other.interrupt()
+
+        thread: threading.Thread = threading.Thread(target=interrupt)
+        thread.start()
+        with pytest.raises(weir.Interrupted):
+            other.run("dropStreamEngine(`e)")
+        thread.join()
+    assert "the engine e is stopped, and 3 rows are lost" in capfd.readouterr().err
+    owner.run("flushStreaming()", timeout=120)
+
+
+@pytest.mark.parametrize(("action", "copies"), [("stopStreamGraph", ""), ("dropStreamGraph", ".parallelize(`sym, 2)")])
+def test_the_end_of_a_graph_stops_a_waiting_metric(owner: weir.Session, action: str, copies: str) -> None:
+    entered: threading.Event = define_stuck(owner, "sleep")
+    owner.run(f"""
+        g = createStreamGraph(`g)
+        g.source(`input, `sym`price, [SYMBOL, DOUBLE]){copies}
+          .reactiveStateEngine(<stuck(price) as p>, `sym){copies and ".sync()"}.sink(`output)
+        g.submit()
+        appendOrcaStreamTable(`input, table([`A] as sym, [1.25] as price))""")
+    assert entered.wait(120)
+    owner.run(f"{action}(`g); flushStreaming()", timeout=120)
+    assert owner.run("size(getStreamEngineList())") == 0

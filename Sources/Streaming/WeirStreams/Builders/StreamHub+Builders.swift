@@ -117,7 +117,12 @@ extension StreamHub {
   package func drop(_ values: [EmbeddedValue], from board: EngineBoard) throws {
     let engines: [StreamEngine] = values.compactMap { $0.cell.engine }
     // The receivers of dispatch engines take their last rows first.
-    try wait(looksAtClock: true) { engines.allSatisfy { $0.lanes.allSatisfy(\.isIdle) } }
+    try wait(looksAtClock: true) {
+      for engine in engines where engine.pipelineNode.isStopping {
+        for lane in engine.lanes { lane.cancellation.request() }
+      }
+      return engines.allSatisfy { $0.lanes.allSatisfy(\.isIdle) }
+    }
     monitor.withLock { for engine in engines { pipelines.remove(engine.pipelineNode) } }
     for engine in engines where board.own(engine.name) === engine { try board.remove(engine.name) }
   }

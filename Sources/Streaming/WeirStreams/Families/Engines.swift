@@ -91,6 +91,7 @@ extension StreamCatalog {
       try board.remove(name)
       if let engine { try lease?.forget(engine.name) }
       if let recipe = engine?.recipe { (call.session.site.network as? any PublishingNetwork)?.didDrop(recipe) }
+      if let engine { try engine.pipelineNode.hub.awaitLanes(into: engine) }
       return .missing
     },
     Builtin("addAccessControl(table)") { call in

@@ -68,3 +68,8 @@ package final class PipelineOwner: Sendable {
     .noPrivilege("\(part) belongs to a stream graph of another user")
   }
 }
+
+extension PipelineNode {
+  /// Whether its graph has stopped its functions. A wait in a metric ends only with the task that runs it.
+  var isStopping: Bool { owner?.cancellation.isRequested == true }
+}

@@ -333,7 +333,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   func hasSubscription(_ topic: String) -> Bool { monitor.withLock { topics[topic] != nil } }
 
   /// Ends a subscription: rows that wait are dropped. A function that runs has a second to finish, then it is stopped.
-  /// A table or an engine is stopped only when the wait for it is interrupted.
+  /// A table or an engine is stopped only when the wait for it is interrupted, or with the functions of its graph.
   /// - Parameter reason: for a host program that has subscribed.
   /// - Returns: false when there is no such subscription.
   /// - Throws: `.interrupted` while it waits for the handler.
@@ -378,22 +378,22 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       lostCount = lostCount ?? queuedRowCount + subscription.unhandledRowCount()
       subscription.runner.cancellation.request()
     }
-    defer {
-      if let lostCount {
-        let rows: String = lostCount == 1 ? "1 row is" : "\(lostCount) rows are"
-        notify("weir: the handler of \(subscription.topic) is stopped, and \(rows) lost")
-      }
-    }
+    defer { if let lostCount { notifyStop(of: "the handler of \(subscription.topic)", lostCount: lostCount) } }
     do {
       try wait(looksAtClock: true) {
         guard let server = subscription.server, server !== StreamWorker.current.value else { return true }
-        if now >= deadline, !subscription.runner.isAwaitedToEnd { stop() }
+        if now >= deadline, !subscription.runner.isAwaitedToEnd || subscription.pipelineNode.isStopping { stop() }
         return false
       }
     } catch {
       monitor.withLock { if subscription.isBusy { stop() } }
       throw error
     }
+  }
+
+  func notifyStop(of receiver: String, lostCount: Int) {
+    let rows: String = lostCount == 1 ? "1 row is" : "\(lostCount) rows are"
+    notify("weir: \(receiver) is stopped, and \(rows) lost")
   }
 
   /// Ends the subscriptions of tables that other sites published, and forgets their offsets.

@@ -23,10 +23,12 @@ final class DispatchLane: @unchecked Sendable {
   /// Adds the microseconds that the rows took, and the moment at which they are written.
   private let isTimed: Bool
   let rowsMax: Int
-  /// Stops the metrics of a receiving engine when the site ends.
+  /// Stops the metrics of a receiving engine when the site or the graph ends, or a wait for them is interrupted.
   let cancellation: Cancellation = Cancellation()
   private var blocks: [Block] = []
   private(set) var rowCount = 0
+  /// The rows of the last block that `takeBlock` has returned.
+  private(set) var takenRowCount: Int = 0
   var isClosed = false
   var isOfWriter = false
   var isOfMerger = false
@@ -81,7 +83,8 @@ final class DispatchLane: @unchecked Sendable {
     guard !blocks.isEmpty else { return nil }
     let block = blocks.removeFirst()
     lastBegun = firstUnfinished
-    rowCount -= block.columns.first?.count ?? 0
+    takenRowCount = block.columns.first?.count ?? 0
+    rowCount -= takenRowCount
     busySince = now
     return block
   }
@@ -151,6 +154,28 @@ extension StreamHub {
       for lane in closed { lane.isClosed = true }
       lanes.removeAll { $0.isClosed && $0.isIdle }
       monitor.wakeAll()
+    }
+  }
+
+  /// Waits for the blocks that dispatch engines are writing to a dropped engine. An interruption stops its metrics.
+  func awaitLanes(into engine: StreamEngine) throws {
+    guard !StreamHub.isInsideNode else { return }
+    let busy: [(lane: DispatchLane, start: Int64)] = monitor.withLock {
+      lanes.compactMap { lane in
+        guard let start = lane.busySince, lane.target.cell.fedEngine === engine else { return nil }
+        return (lane, start)
+      }
+    }
+    do { try wait(looksAtClock: false) { busy.allSatisfy { $0.lane.busySince != $0.start } } } catch {
+      var lostCount: Int = 0
+      monitor.withLock {
+        for (lane, start) in busy where lane.busySince == start {
+          lostCount += lane.takenRowCount + lane.rowCount
+          lane.cancellation.request()
+        }
+      }
+      if lostCount > 0 { notifyStop(of: "the engine \(engine.name)", lostCount: lostCount) }
+      throw error
     }
   }
 
