@@ -147,6 +147,14 @@ def test_some_actions_are_always_refused(user: weir.Session) -> None:
     assert {script: found for script, found in causes.items() if found != "no-privilege"} == {}
 
 
+def test_a_table_can_be_partitioned_by_the_date_of_a_column(host: weir.Session, user: weir.Session) -> None:
+    create: str = 'database("dfs://days", VALUE, [2024.01.01]).createPartitionedTable(rows, `t, "date(ts)")'
+    user.run(f"rows = table([2024.01.01T10:00:00] as ts); {create}.append!(rows)")
+    append: str = 'loadTable("dfs://days", `t).append!(table([2024.01.02T10:00:00] as ts))'
+    assert host.run(f'{append}; exec count(*) from loadTable("dfs://days", `t)') == 2
+    assert cause(user, "def date(x) { return x }; " + create.replace("`t", "`u")) == "no-privilege"
+
+
 # Each runs the function `f` of no arguments.
 DETOURS: list[str] = [
     "eval(<f()>)",
@@ -230,7 +238,8 @@ def test_only_the_listed_hosts_are_reached(host: weir.Session) -> None:
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             paths.append(self.path)
-            self.send_response(200)
+            self.send_response(302 if self.path == "/moved.csv" else 200)
+            self.send_header("Location", f"http://localhost:{port}/a.csv")
             self.end_headers()
 
     with HTTPServer(("127.0.0.1", 0), Handler) as server:
@@ -247,8 +256,9 @@ def test_only_the_listed_hosts_are_reached(host: weir.Session) -> None:
             assert [cause(user, script) for script in [get, *others]] == ["no-privilege"] * 5
         with host.session(policy=weir.Policy(hosts=f"127.0.0.1:{port}")) as user:
             assert user.run(get) == 200
+            assert cause(user, f'loadText("http://127.0.0.1:{port}/moved.csv")') == "no-privilege"
         server.shutdown()
-    assert paths == ["/a"]
+    assert paths == ["/a", "/moved.csv"]
 
 
 @pytest.mark.parametrize(

@@ -24,8 +24,8 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
   /// The error of a `URLDisk`.
   package init(_ operation: String, url: String, _ error: any Error) {
     let failure = KernelError(converting: error)
-    self.init(operation, path: url, code: failure.kind == .interrupted ? ECANCELED : EPROTO)
-    detail = failure.text
+    let code: Int32 = failure.kind == .interrupted ? ECANCELED : failure.cause == .noPrivilege ? EACCES : EPROTO
+    self.init(operation, path: url, code: code, detail: failure.text)
   }
 
   /// Whether a transfer has ended because its task was asked to stop.
@@ -71,6 +71,7 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
   package var cause: ErrorCause? {
     switch code {
     case ENOSPC, EDQUOT: .diskFull
+    case EACCES where detail != nil: .noPrivilege
     case EMFILE, ENFILE, ENOMEM, ENOBUFS, ENOLCK, EAGAIN, EFBIG, EACCES, EPERM, EROFS: .systemLimit
     case EIO, EBADMSG: .deviceFailure
     case HostError.notAllowed: .forbiddenPath

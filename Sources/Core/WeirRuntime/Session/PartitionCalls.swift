@@ -58,7 +58,6 @@ extension SessionContext {
         functions.append(nil)
         continue
       }
-      try requireUnrestricted(to: "store a partition function")
       var words = NameCollector()
       words.visit(try partitionCall(text))
       let named = words.names.filter { table.columnIndex($0) != nil }
@@ -66,6 +65,11 @@ extension SessionContext {
         throw KernelError.value("the partition function `\(text)` must have one column among its arguments")
       }
       let definitions = try definitions(namedIn: text)
+      // A built-in conversion of a time is no code of the user.
+      let conversions: [String] = ["date", "month", "year", "datehour"].map { "\($0)(\(column))" }
+      if !conversions.contains(text) || definitions.contains(where: { $0.name == "stored code" }) {
+        try requireUnrestricted(to: "store a partition function")
+      }
       let function = PartitionFunction(
         call: text, column: column, definedNames: definitions.map(\.name),
         definitions: definitions.map(\.text) + [StoredCode.mark(legacy)])
