@@ -290,6 +290,9 @@ size_t weir_split_records(
 
 #include "spans.h"
 
+/// The CRC-32 of IEEE 802.3, of `count` bytes after others whose checksum is `start`; 0 where there are none.
+uint32_t weir_crc32(const uint8_t *bytes, size_t count, uint32_t start);
+
 /// The CRC-32C of `count` bytes behind others whose checksum is `start`; 0 where there are none.
 uint32_t weir_crc32c(const uint8_t *bytes, size_t count, uint32_t start);
 
