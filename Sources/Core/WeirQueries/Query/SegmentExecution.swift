@@ -81,7 +81,7 @@ struct SegmentExecution {
 
   private func run() throws -> QueryResult {
     let profile = frame.session.profile
-    guard try pieces.count > 1 || skipsBlocks() else {
+    guard try pieces.count > 1 || skipsBlocks() || decodesLeadingRows() else {
       profile?.note("no more than one partition has rows")
       return try execution(plan, pieces).run()
     }
@@ -118,6 +118,14 @@ struct SegmentExecution {
     guard let merging = try MergePlan.of(shape) else { return try plan.grouping == nil && LimitedRows(shape) != nil }
     let tested = try plan.conditions.flatMap { try $0.bound(shape).columns }
     return merging.picksRows && tested.allSatisfy { PartitionPruning.isLevel($0, segments.view) }
+  }
+
+  /// Whether the query shows only the first rows of a source that can decode these alone.
+  private func decodesLeadingRows() throws -> Bool {
+    guard isLarge, pieces[0].rows.sparseRowsMax > 0, !statement.isMap, statement.hasOnly(Self.leadingClauses) else {
+      return false
+    }
+    return try LimitedRows(shape)?.fromEnd == false
   }
 
   /// The results of units that share no group.
