@@ -176,7 +176,9 @@ package final class QueryNode: Node {
     try frame.running(at: span) {
       guard isCompound, frame.statement == nil else { return try runClauses(frame, from: table) }
       var value = Cell.missing
-      try KernelError.rereading { value = try frame.inStatement(rereads: true) { try runClauses(frame, from: table) } }
+      try frame.session.widenedColumns.rereading {
+        value = try frame.inStatement(rereads: true) { try runClauses(frame, from: table) }
+      }
       return value
     }
   }
@@ -211,9 +213,7 @@ package final class QueryNode: Node {
 
   private func result(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
     if frame.statement?.rereads == true { return try resultAtOnce(frame, from: table) }
-    return try KernelError.rereading {
-      try resultAtOnce(frame, from: table)
-    }
+    return try frame.session.widenedColumns.rereading { try resultAtOnce(frame, from: table) }
   }
 
   private func resultAtOnce(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {

@@ -24,9 +24,7 @@ package enum TypeDesignator {
   }
 
   /// The type name of a column, which `read` and `isArray` accept: `INT`, `DECIMAL32(2)`, `DOUBLE[]`.
-  package static func name(of column: Vector) -> String {
-    column.type.name + (column.type.isDecimal ? "(\(column.scale))" : "") + (column.storage == .array ? "[]" : "")
-  }
+  package static func name(of column: Vector) -> String { column.schemaType }
 
   /// Parses a type name as a schema writes it.
   package static func read(named name: String) -> (type: ElementType, scale: Int, isArray: Bool)? {

@@ -134,6 +134,8 @@ package final class SessionContext: TableReader {
   package internal(set) var statement: StatementScope?
   /// The URL of the innermost `holdingFile`, with the rules under which it was opened.
   var heldFile: (name: String, isRemote: Bool, file: DataFile)?
+  /// The columns of files that the running query reads with wider types.
+  package let widenedColumns: WidenedColumns = WidenedColumns()
   /// Nil unless a statement runs in parts.
   var memberIndexes: MemberIndexes?
   /// The local time that `now` and `today` return, in nanoseconds; nil for that of the clock.

@@ -87,6 +87,8 @@ package struct Configuration: Sendable {
   package private(set) var nullsJoin = false
   /// Whether a day after the last year of a trading calendar is an error: `strictTradingCalendars`.
   package private(set) var hasStrictCalendars = false
+  /// The setting `verifyParquetChecksums`.
+  package private(set) var verifiesParquetChecksums: Bool = true
   /// Whether statements are refused that the vendor's server would refuse: `portable`, or the option `--portable`.
   package var isPortable = false
   /// The setting `warningsAsErrors`, or the option `--warnings-as-errors`.
@@ -182,6 +184,7 @@ package struct Configuration: Sendable {
         }
       case "enableNullSafeJoin": nullsJoin = try flag()
       case "strictTradingCalendars": hasStrictCalendars = try flag()
+      case "verifyParquetChecksums": verifiesParquetChecksums = try flag()
       case "decimalRoundingMode":
         guard value == "round" || value == "trunc" else {
           throw KernelError.value(place + "decimalRoundingMode is round or trunc, got `\(value)`")

@@ -81,4 +81,8 @@ package enum Warning: String, CaseIterable, Sendable {
   case takenEntries = "taken-entries"
   case owedEntries = "owed-entries"
   case missingMember = "missing-member"
+  case mixedZones = "mixed-zones"
+  case tableFormat = "table-format"
+  case rowCount = "row-count"
+  case renamedColumns = "renamed-columns"
 }
