@@ -88,8 +88,10 @@ def compare(binary: Path, path: Path, wanted: dict[str, pa.Array]) -> str | None
         return difference(pyarrow.feather.read_table(f"{folder}/got.arrow", memory_map=False), wanted)
 
 
-# Files of parquet-testing that Weir's types do not hold, and words of the error that they have to give.
+# Files of parquet-testing that are damaged or that Weir's types do not hold, and words of their errors.
 REFUSED = {
+    "datapage_v1-corrupt-checksum.parquet": "has a wrong checksum",
+    "rle-dict-uncompressed-corrupt-checksum.parquet": "has a wrong checksum",
     "delta_binary_packed.parquet": "is not above the null of LONG",
     "int96_from_spark.parquet": "has microseconds, but other values lie beyond",
     "map_no_value.parquet": "is a map",  # pyarrow reads it as a list

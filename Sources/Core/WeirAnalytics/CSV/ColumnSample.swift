@@ -137,6 +137,8 @@ struct ColumnSample {
     }
   }
 
+  mutating func locateExamples(in loader: TextLoader) { evidence.locate(in: loader) }
+
   private mutating func countText(_ bytes: UnsafeBufferPointer<UInt8>) {
     var hasher = Hasher()
     hasher.combine(bytes: UnsafeRawBufferPointer(bytes))

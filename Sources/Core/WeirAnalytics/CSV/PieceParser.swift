@@ -192,7 +192,7 @@ struct PieceParser {
   }
 
   private func countError(_ count: Int, _ record: UnsafePointer<UInt8>) -> KernelError {
-    let hint = cellCount == 1 ? "; `skipRows` skips title lines, and `delimiter` sets the separator" : ""
+    let hint = cellCount == 1 ? "; in `loadText`, `skipRows` skips title lines, and `delimiter` sets the separator" : ""
     let end = min(ByteScan.nextLine(record, piece.end) - 1, record + PieceParser.shownBytesMax)
     let line = ForeignBytes.text(Array(UnsafeBufferPointer(start: record, count: end - record).filter { $0 != 13 }))
     return .value("\(count) cell\(count == 1 ? "" : "s") where the first record has \(cellCount): '\(line)'\(hint)")

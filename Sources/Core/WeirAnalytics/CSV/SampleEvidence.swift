@@ -6,6 +6,8 @@ struct SampleEvidence {
     /// The address of the cell. It only serves to find the line, and may outlive the text.
     let address: UInt
     let text: String
+    /// The file and line, for a cell whose file is no longer open.
+    fileprivate(set) var location: String?
 
     private static let bytesMax = 60
 
@@ -39,6 +41,21 @@ struct SampleEvidence {
   /// The number of cells that are numbers, dates or booleans.
   var valueCount = 0
   var stringCount = 0
+
+  /// Gives a location to each example that has none yet.
+  /// - Precondition: these are cells of the loader's text.
+  mutating func locate(in loader: TextLoader) {
+    func locate(_ example: inout Example?) {
+      guard let address = example?.address, example?.location == nil else { return }
+      example?.location = loader.location(of: address) ?? "'\(loader.path)'"
+    }
+    locate(&first)
+    locate(&stray)
+    locate(&ambiguous)
+    locate(&shifted)
+    locate(&padded)
+    locate(&shortYear)
+  }
 
   /// Merges the evidence of another sample of the same column.
   mutating func add(_ other: SampleEvidence) {

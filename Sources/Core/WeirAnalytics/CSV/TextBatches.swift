@@ -28,7 +28,10 @@ package final class TextBatches {
   /// The faults that the last call of `forEach` has found.
   package private(set) var faults = TextFaults()
   package var warnings: [TextWarning] { TextLoader.warnings(loaders, columns[0]) }
-  package var notices: [String] { TextLoader.notices(loaders, columns[0]) }
+
+  package func notices(tellsRenaming: (String) -> Bool) -> [String] {
+    TextLoader.notices(loaders, columns[0], tellsRenaming: tellsRenaming)
+  }
 
   /// Runs `body` again as long as a late cell widens a type in its call of `forEach`.
   package func untilTypesFit<Value>(_ body: () throws -> Value) throws -> Value {

@@ -5,7 +5,7 @@ import WeirTables
 /// Text files that make one table, and are read part by part. No file stays open or in memory.
 ///
 /// ```swift
-/// let files = try TextFileSet(["a.csv", "b.csv"], TextFormat(), on: host)
+/// let files = try TextFileSet(["a.csv", "b.csv"], TextFormat(), on: host, skipsBlankFiles: true) { _ in true }
 /// let prices = try files.read([1], of: files.parts[0], warn: show).columns[0]
 /// ```
 package struct TextFileSet: Sendable {
@@ -31,6 +31,8 @@ package struct TextFileSet: Sendable {
 
   /// The columns, with the types that hold the samples of all files.
   package private(set) var columns: [TextColumn] = []
+  package private(set) var files: FileUnion = FileUnion()
+  /// None if all files are blank.
   package private(set) var parts: [Part] = []
   package private(set) var notices: [String] = []
   package private(set) var warnings: [TextWarning] = []
@@ -46,9 +48,12 @@ package struct TextFileSet: Sendable {
   private static let misfits = Mutex<[ByteKey: [String: ColumnSample]]>([:])
 
   /// A file that cannot be read, or shares no column with those before it, fails only when its part is read.
+  /// - Parameter tellsRenaming: see `TextLoader.notices`.
   /// - Throws: the error of the first file, if none can be read.
   /// - Precondition: there is a path.
-  package init(_ paths: [String], _ format: TextFormat, on host: Host) throws {
+  package init(
+    _ paths: [String], _ format: TextFormat, on host: Host, skipsBlankFiles: Bool, tellsRenaming: (String) -> Bool
+  ) throws {
     precondition(!paths.isEmpty, "a set of no files")
     (self.format, self.host) = (format, host)
     var first: TextLoader?
@@ -57,10 +62,13 @@ package struct TextFileSet: Sendable {
     for path in paths {
       try Interruption.check()
       do {
-        let loader: TextLoader = try loader(of: path, isReadInParts: true)
+        let input: TextInput = try TextInput(host.disk.map(path), path: path)
+        if skipsBlankFiles, input.isBlank { continue }
+        let loader: TextLoader = try loader(of: input, isReadInParts: true)
         let status: FileStatus? = try host.disk.status(of: path)
         let version = ByteKey("\(status?.size ?? 0) \(status?.modified ?? 0) \(try host.disk.canonical(path))")
         let layout: ColumnUnion.Layout = try union.add(loader)
+        if paths.count > 1 { union.locateExamples(in: loader) }
         if first != nil, notices.count < TextLoader.noticesMax {
           notices += loader.input.notices()
           if let notice = loader.emptyRecordsNotice { notices.append(notice) }
@@ -80,33 +88,35 @@ package struct TextFileSet: Sendable {
       }
     }
     guard let first else {
-      _ = try parts[0].records.get()
+      _ = try parts.first?.records.get()
       return
     }
     columns = union.columns
+    files = union.files
     for known in Self.misfits.withLock({ all in versions.compactMap { all[$0] } }) {
       for index in columns.indices {
         if let forms = known[columns[index].name] { _ = columns[index].widen(by: forms) }
       }
     }
-    notices = TextLoader.notices([first], columns) + notices
-    warnings = TextLoader.warnings([first], columns) + [union.warning].compactMap { $0 }
+    notices = TextLoader.notices([first], columns, tellsRenaming: tellsRenaming) + notices
+    warnings = TextLoader.warnings([first], columns) + union.zoneWarnings
   }
 
-  private func loader(of path: String, isReadInParts: Bool = false) throws -> TextLoader {
+  private func loader(of input: TextInput, isReadInParts: Bool = false) throws -> TextLoader {
     var format = format
     format.isReadInParts = isReadInParts
     format.nullPadding = nil
-    return try TextLoader(TextInput(host.disk.map(path), path: path), format, threads: host.threads)
+    return try TextLoader(input, format, threads: host.threads)
   }
 
   /// A whole file is opened anew if it has changed. Otherwise its encoding, delimiter and header are known.
   private func loader(of records: Records, path: String) throws -> TextLoader {
-    guard let range = records.range else { return try loader(of: path) }
+    func reopened() throws -> TextLoader { try loader(of: TextInput(host.disk.map(path), path: path)) }
+    guard let range = records.range else { return try reopened() }
     if records.isWholeFile, case let status = try host.disk.status(of: path),
       status?.size != range.end || status?.modified != records.status?.modified
     {
-      return try loader(of: path)
+      return try reopened()
     }
     return try TextLoader(range, on: host.disk, threads: host.threads)
   }
@@ -126,9 +136,10 @@ package struct TextFileSet: Sendable {
     var failure: KernelError?
     for index in indices {
       var column = columns[index]
-      guard let (piece, cell, forms) = assembly.misfits(of: column), let forms, column.widen(by: forms) else {
+      guard let (piece, cell, forms) = assembly.misfits(of: column), var forms, column.widen(by: forms) else {
         continue
       }
+      forms.locateExamples(in: loader)
       remember(forms, column: column.name, of: records.version)
       failure = loader.error(cell, piece, columns[index], "run the statement again, or use `loadText`")
         .caused(by: .changedInput)

@@ -99,7 +99,7 @@ package struct TextColumn: Sendable {
   var marks = NumberMarks()
   /// The type is that of the table that the cells go to; see `prefer`.
   private(set) var isPreferred = false
-  /// The column has numbers with decimal commas in some files, and with decimal points in others.
+  /// The files write the column in different ways: with other decimal marks, or with other patterns of dates.
   private(set) var hasMixedMarks: Bool = false
   /// `pattern` and `hasDecimalComma` are those of the whole text.
   var isFormKnown = false
@@ -123,19 +123,23 @@ package struct TextColumn: Sendable {
   }
 
   /// The column in a file that has it at this index, or lacks it.
-  /// - Parameter commas: whether each column of that file has decimal commas.
-  func located(at index: Int?, commas: [Bool]) -> TextColumn {
+  /// - Parameter readings: the way in which each column of that file is written.
+  func located(at index: Int?, readings: [ColumnReading]) -> TextColumn {
     var column: TextColumn = self
-    if hasMixedMarks, let index { column.hasDecimalComma = commas[index] }
+    if hasMixedMarks, let index {
+      column.hasDecimalComma = readings[index].hasDecimalComma
+      column.pattern = readings[index].pattern
+    }
     column.index = index ?? -1
     if index == nil { column.isFormKnown = true }
     return column
   }
 
-  /// Reads numbers with the marks of each file, until a cell does not fit.
+  /// Reads numbers with the marks of each file, or times with its pattern, until a cell does not fit.
   mutating func mixMarks(as type: ElementType) {
     self.type = type
     hasMixedMarks = true
+    shortYear = nil
   }
 
   /// Adds cells to the sample.

@@ -44,6 +44,14 @@ package struct TextInput: Sendable {
     text.guessedCodePage.map { ["'\(path)' is not UTF-8 and is read as \($0); \(advice)"] } ?? sheet?.notices ?? []
   }
 
+  /// Whether the text has neither columns nor rows. For an empty frame, pandas and Polars write a line break, or `""`.
+  /// Several files are read without such ones.
+  package var isBlank: Bool {
+    isWhitespace || text.bytes.count <= 8 && text.bytes.filter { $0 > 32 }.elementsEqual("\"\"".utf8)
+  }
+
+  package var isWhitespace: Bool { text.bytes.allSatisfy { $0 == 10 || $0 == 13 || $0 == 32 } }
+
   /// Whether the text is an array of JSON objects, or a sequence of such objects.
   package var isJSON: Bool {
     let body = probe.drop { $0 <= 32 }

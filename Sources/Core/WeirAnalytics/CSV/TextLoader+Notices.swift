@@ -4,8 +4,12 @@ import WeirTables
 extension TextLoader {
   static let noticesMax = 8
 
-  /// - Parameter columns: as they are read from each of the files.
-  package static func notices(_ loaders: [TextLoader], _ columns: [TextColumn]) -> [String] {
+  /// - Parameters:
+  ///   - columns: as they are read from each of the files.
+  ///   - tellsRenaming: returns whether to give a notice for these changes of names.
+  package static func notices(
+    _ loaders: [TextLoader], _ columns: [TextColumn], tellsRenaming: (String) -> Bool
+  ) -> [String] {
     var notices: [String] = []
     if let loader = loaders.first(where: \.hasRowNames) {
       notices.append(
@@ -18,10 +22,11 @@ extension TextLoader {
       guard let (cell, text) = column.sample?.notice(name: column.name, column.marks, hasZone: hasZone) else {
         continue
       }
-      let location = loaders.lazy.compactMap { $0.location(of: cell.address) }.first
-      notices.append("\(location ?? "'\(loaders[0].path)'"): \(text)")
+      notices.append("\(location(of: cell, in: loaders)): \(text)")
     }
-    if let renamed = loaders.first?.renamingNotice(columns) { notices.insert(renamed, at: 0) }
+    if let changes = loaders[0].renamings(columns), tellsRenaming(changes) {
+      notices.insert("'\(loaders[0].path)': columns are renamed to unique identifiers: \(changes)", at: 0)
+    }
     notices = loaders.flatMap { $0.input.notices() } + notices + loaders.compactMap(\.emptyRecordsNotice)
     guard notices.count > noticesMax else { return notices }
     return notices.prefix(noticesMax) + [
@@ -30,7 +35,7 @@ extension TextLoader {
   }
 
   /// Names the first columns whose names differ from the header. Columns of a schema or a target table are left out.
-  private func renamingNotice(_ columns: [TextColumn]) -> String? {
+  private func renamings(_ columns: [TextColumn]) -> String? {
     let changes = columns.compactMap { column -> String? in
       guard column.sample != nil, !column.isPreferred, writtenNames.indices.contains(column.index) else { return nil }
       let written = ForeignBytes.text(writtenNames[column.index])
@@ -38,7 +43,12 @@ extension TextLoader {
     }
     guard !changes.isEmpty else { return nil }
     let more = changes.count > 3 ? ", and \(changes.count - 3) more" : ""
-    return "'\(path)': columns are renamed to unique identifiers: \(changes.prefix(3).joined(separator: ", "))\(more)"
+    return changes.prefix(3).joined(separator: ", ") + more
+  }
+
+  /// The file and line of a cell in one of these files.
+  static func location(of cell: SampleEvidence.Example, in loaders: [TextLoader]) -> String {
+    cell.location ?? loaders.lazy.compactMap { $0.location(of: cell.address) }.first ?? "'\(loaders[0].path)'"
   }
 
   /// The file and line of a byte; nil when it belongs to another file.

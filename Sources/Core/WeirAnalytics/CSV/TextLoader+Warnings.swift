@@ -8,7 +8,7 @@ extension TextLoader {
     var warnings: [TextWarning] = loaders.flatMap(\.layoutWarnings)
     for column in columns where column.type.hasDate {
       guard let cell = column.shortYear else { continue }
-      let location: String = loaders.lazy.compactMap { $0.location(of: cell.address) }.first ?? "'\(loaders[0].path)'"
+      let location: String = location(of: cell, in: loaders)
       let isYearFirst: Bool = column.pattern == nil
       let parts: [String] = isYearFirst ? ["dd", "MM", "yy"] : ["yy", "MM", "dd"]
       let other: String = parts.joined(separator: String(cell.text.dropFirst(2).prefix(1)))

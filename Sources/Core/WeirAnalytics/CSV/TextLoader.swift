@@ -45,6 +45,11 @@ package struct TextLoader {
   /// Cells of a record.
   package var cellCount: Int { names.count }
 
+  /// Whether anything but line breaks follows the header.
+  var hasRows: Bool {
+    pieces.contains { UnsafeBufferPointer(start: $0.start, count: $0.end - $0.start).contains { $0 != 10 && $0 != 13 } }
+  }
+
   /// Whether the header ends with a delimiter, as each record may.
   private let endsWithDelimiter: Bool
 

@@ -66,6 +66,10 @@ struct TextSample {
     noteMarks()
   }
 
+  mutating func locateExamples(in loader: TextLoader) {
+    for index in columns.indices { columns[index].locateExamples(in: loader) }
+  }
+
   private mutating func addAll(from start: UnsafePointer<UInt8>, _ pieces: [TextPiece], _ format: TextFormat) {
     var rest = TextSample.headBytes
     for (index, piece) in pieces.enumerated() {

@@ -209,7 +209,7 @@ package enum DatabaseLoading {
       return table
     case .batches(let batches):
       try batches.forEach { try add($0.snapshot) }
-      call.session.site.notifyOnce(batches.notices)
+      call.session.site.notifyOnce(batches.notices(tellsRenaming: call.renamingFilter))
       try TextArguments.report(batches.warnings, batches.faults, call)
     case .parts(let count, let read):
       for index in 0..<count {

@@ -60,6 +60,11 @@ extension StandardCatalog {
   ]
 }
 
+extension Call {
+  /// The argument `tellsRenaming` of `TextLoader.notices`. A loop over files with one header gets one notice.
+  var renamingFilter: (String) -> Bool { { [session, span] in session.wantsNotice(.renamedColumns, about: $0, at: span) } }
+}
+
 /// The arguments of the functions that read and write text files.
 enum TextArguments {
   /// Which argument of a function is which.
@@ -101,7 +106,7 @@ enum TextArguments {
     let (loaders, described) = try describe(inputs, call, places, for: target)
     let (names, columns, read, faults) = try TextLoader.load(loaders, described)
     if places.isStored { try faults.requireTimes() }
-    call.session.site.notifyOnce(TextLoader.notices(loaders, read))
+    call.session.site.notifyOnce(TextLoader.notices(loaders, read, tellsRenaming: call.renamingFilter))
     try report(TextLoader.warnings(loaders, read), faults, call)
     try store(faults.rejects, call, places)
     // Reading takes several times the memory of what is read.
@@ -157,7 +162,7 @@ enum TextArguments {
     }
     let loaders = try loaders(inputs, call, places)
     let columns: [TextColumn] = try union(of: loaders, call).columns
-    call.session.site.notifyOnce(TextLoader.notices(loaders, columns))
+    call.session.site.notifyOnce(TextLoader.notices(loaders, columns, tellsRenaming: call.renamingFilter))
     try report(TextLoader.warnings(loaders, columns), nil, call)
     return (columns.map(\.name), columns.map(\.type.name))
   }
@@ -255,7 +260,7 @@ enum TextArguments {
 
   private static func union(of loaders: [TextLoader], _ call: borrowing Call) throws -> ColumnUnion {
     let union: ColumnUnion = try ColumnUnion(loaders)
-    if let warning = union.warning { try report([warning], nil, call) }
+    try report([union.files.warning()].compactMap { $0 } + union.zoneWarnings, nil, call)
     return union
   }
 
@@ -284,7 +289,10 @@ enum TextArguments {
       encoding = try CharacterSet(call, place).name
     }
     let format: TextFormat = try format(call, places)
-    return try files.map { try TextInput(try $0.map(), path: $0.path, encoding: encoding, format: format) }
+    let all: [TextInput] = try files.map { try TextInput(try $0.map(), path: $0.path, encoding: encoding, format: format) }
+    // Without a header, `""` is a row.
+    let filled: [TextInput] = all.filter { format.hasHeader == false ? !$0.isWhitespace : !$0.isBlank }
+    return filled.isEmpty ? all : filled
   }
 
   static func loaders(

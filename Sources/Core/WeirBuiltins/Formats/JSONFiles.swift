@@ -16,30 +16,57 @@ enum JSONFiles {
   ) throws -> (table: Table, notices: [String]) {
     let zone = call.session.timeSeriesZone
     var notices = inputs.flatMap { $0.notices() }
-    let objects: [[JSONValue.Member]] = try inputs.flatMap {
+    let files: [[[JSONValue.Member]]] = try inputs.map {
       try $0.isJSONArrays
         ? JSONFiles.arrays(of: $0, schema: schema, hasHeader: hasHeader)
         : JSONFiles.objects(of: $0, schema: schema, notices: &notices)
     }
+    let objects: [[JSONValue.Member]] = Array(files.joined())
+    func location(of row: Int) -> String {
+      var (file, row): (Int, Int) = (0, row)
+      while row >= files[file].count {
+        row -= files[file].count
+        file += 1
+      }
+      return "'\(inputs[file].path)', object \(row + 1)"
+    }
+    if schema == nil, files.count > 1 { try warnOfChangedKeys(in: files, of: inputs, call) }
     var columns = try schema.map(JSONColumn.read) ?? JSONColumn.find(objects[...], isExact: true)
     for index in columns.indices { columns[index].zone = zone }
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
     _ = try JSONColumn.fill(columns, objects, isExact: true)
     if schema != nil { try JSONColumn.checkKeys(columns, isExact: true, call) { objects[$0] } }
     try JSONColumn.reportLosses(columns, call)
-    if schema == nil { notices += mixedColumnNotices(objects, path: inputs[0].path) }
+    if schema == nil { notices += mixedColumnNotices(objects, location: location) }
     let vectors = try columns.map { column -> Vector in
       guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values, zone: zone) else {
         return column.values
       }
       if let row = shiftedRow {
         notices.append(
-          "'\(inputs[0].path)', object \(row + 1): `\(column.name)` is converted to UTC, because values such as "
+          "\(location(of: row)): `\(column.name)` is converted to UTC, because values such as "
             + "'\(column.values.text(at: row))' have an offset")
       }
       return values
     }
     return (try Table(names: columns.map(\.name), columns: vectors), notices)
+  }
+
+  private static func warnOfChangedKeys(
+    in files: [[[JSONValue.Member]]], of inputs: [TextInput], _ call: borrowing Call
+  ) throws {
+    var union: FileUnion = FileUnion()
+    for (objects, input) in zip(files, inputs) {
+      var (names, seen): ([String], Set<String>) = ([], [])
+      for members in objects {
+        // Most objects repeat the keys of the first.
+        for (index, member) in members.enumerated() where index >= names.count || names[index] != member.name {
+          if seen.insert(member.name).inserted { names.append(member.name) }
+        }
+      }
+      union.add(input.path, union.match(names, ignoresCase: false), names: names, hasRows: !objects.isEmpty)
+    }
+    if let warning = union.warning() { try TextArguments.report([warning], nil, call) }
   }
 
   private static func objects(
@@ -138,14 +165,14 @@ enum JSONFiles {
   }
 
   /// Names the first string of each key that has numbers too.
-  private static func mixedColumnNotices(_ objects: [[JSONValue.Member]], path: String) -> [String] {
+  private static func mixedColumnNotices(_ objects: [[JSONValue.Member]], location: (Int) -> String) -> [String] {
     var keys = Set(objects.joined().lazy.filter { $0.value.number != nil }.map(\.name))
     var notices: [String] = []
     for (row, members) in objects.enumerated() {
       for member in members {
         guard let text = member.value.text, keys.remove(member.name) != nil else { continue }
         notices.append(
-          "'\(path)', object \(row + 1): \(member.name.debugDescription) is read as strings, because of the value "
+          "\(location(row)): \(member.name.debugDescription) is read as strings, because of the value "
             + "\(String(text.prefix(60)).debugDescription); to read numbers, give its type in a `schema`")
       }
     }

@@ -9,12 +9,13 @@ package enum FeatherCatalog {
   package static let declarations: [Builtin] = [
     Builtin("feather::load(filePath, [columns], [schema])") { call in
       let names = call.has(1) && !call[1].isVoid ? try call.strings(1) : nil
-      guard let table = try load(try call.string(0), columns: names, in: call.session) else {
+      let schema: [(name: String, type: String)] = try call.columnTypes(2) ?? []
+      guard let table = try load(try call.string(0), columns: names, schema: schema, in: call.session) else {
         throw KernelError.invalidArrow("it has no table")
       }
       let order = names?.compactMap { table.names.firstIndex(of: $0) } ?? Array(table.names.indices)
       var columns = table.columns
-      for row in try call.columnTypes(2) ?? [] {
+      for row in schema {
         guard let index = table.columnIndex(row.name), let type = TypeDesignator.read(named: row.type) else {
           throw call.invalid(2, "has an unknown column or type: `\(row.name)`, '\(row.type)'")
         }
@@ -32,7 +33,7 @@ package enum FeatherCatalog {
     Builtin("feather::extractSchema(filePath)") { call in
       try naming(call.name) {
         let file: DataFile = try call.session.dataFile(try call.string(0))
-        let rows: [[String]] = try ArrowParts(file.path, on: file.disk, in: call.session).storedTypes
+        let rows: [[String]] = try storedTypes(of: file, on: call.session.site.host)
         let columns: [Vector] = try (0..<3).map { index in try StringVector(rows.map { $0[index] }).cast(to: .symbol) }
         return .table(try Table(names: ["name", "type", "DolphinDBType"], columns: columns))
       }
@@ -59,12 +60,43 @@ package enum FeatherCatalog {
   ]
 
   /// Reads a file through the session's disk, so that its rules hold.
-  private static func load(_ path: String, columns: [String]?, in session: SessionContext) throws -> TableSnapshot? {
+  /// - Parameter schema: its columns get wider types if a value does not fit otherwise.
+  private static func load(
+    _ path: String, columns: [String]?, schema: [(name: String, type: String)], in session: SessionContext
+  ) throws -> TableSnapshot? {
     let source: DataFile = try session.dataFile(path)
-    let file = try source.map()
-    // The disk of a remote session refuses the files of time zones.
+    let mapped: MappedFile = try source.map()
     return try KernelError.inFile(source.path) {
-      try IPCFile(file).read(columns: columns, times: session.arrowTimes, on: session.site.host).table?.snapshot
+      // The disk of a remote session refuses the files of time zones.
+      let (file, host): (IPCFile, Host) = (try IPCFile(mapped), session.site.host)
+      do { return try file.read(columns: columns, times: session.arrowTimes, on: host).table?.snapshot } catch let error
+        as KernelError where error.kind == .range && !schema.isEmpty
+      {
+        return try file.read(columns: columns, times: session.arrowTimes, on: host) { field in
+          let given: String? = schema.first { $0.name.lowercased() == field.name.lowercased() }?.type
+          guard let wanted = given.flatMap(TypeDesignator.read(named:)), wanted.type != .nanotimestamp,
+            (try? IPCColumn(field: field).emptyVector(on: host.disk))?.type != wanted.type
+          else { return }
+          field.values.widen(digits: .cut)
+        }.table?.snapshot
+      }
+    }
+  }
+
+  /// The name of each column, its Arrow type, and the type that it is read as, which is empty if Weir has none.
+  private static func storedTypes(of source: DataFile, on host: Host) throws -> [[String]] {
+    let mapped: MappedFile = try source.map()
+    let file: IPCFile = try KernelError.inFile(source.path) { try IPCFile(mapped) }
+    _ = try KernelError.inFile(source.path) { try file.rowCount() }
+    return try file.columnFields.filter { !ArrowReader.isPandasIndex($0.name) }.map { field in
+      do {
+        let reader: ArrowColumnReader = try ArrowColumnReader(field, on: host.disk)
+        let times: ArrowTimes = ArrowTimes(zone: nil) { _ in }
+        let read = try reader.mayChangeType ? file.read(columns: [field.name], times: times, on: host).table : nil
+        return [field.name, field.typeName, (read?.snapshot.columns[0] ?? reader.vector).schemaType]
+      } catch let error as KernelError where error.kind != .interrupted {
+        return [field.name, field.typeName, ""]
+      }
     }
   }
 }

@@ -63,10 +63,13 @@ package enum ParquetCatalog {
 
   /// - Parameters:
   ///   - held: the file, if the caller has resolved its name.
+  ///   - known: the metadata that the file had earlier.
   ///   - far: the result of `ParquetArguments.farColumns`.
-  private static func load(_ call: borrowing Call, _ held: DataFile? = nil, far: [String] = []) throws -> Cell {
+  private static func load(
+    _ call: borrowing Call, _ held: DataFile? = nil, known: ParquetMetadata? = nil, far: [String] = []
+  ) throws -> Cell {
     try naming(call) {
-      let file = try ParquetArguments(call, held)
+      let file = try ParquetArguments(call, held, known: known)
       let (names, columns) = try file.columnsToRead(call)
       return .table(try Table(names: names, columns: try file.read(columns, groups: try file.groups(call), far: far)))
     }
@@ -100,7 +103,9 @@ package enum ParquetCatalog {
     let far: [String] = try file.farColumns(try file.columnsToRead(call).1, groups: file.footer.rowGroups.indices)
     // The sources share the download of a URL. A local file is opened with the rights of the session that loads it.
     let held: DataFile? = source.disk is any URLDisk ? source : nil
-    let loader = BuiltinFunction(Builtin("parquet::loadParquet" + loadParameters) { try load($0, held, far: far) })
+    let known: ParquetMetadata = file.metadata
+    let loader = BuiltinFunction(
+      Builtin("parquet::loadParquet" + loadParameters) { try load($0, held, known: known, far: far) })
     func embedded(_ value: consuming Cell) -> Expression { Expression(.embedded(EmbeddedValue(value))) }
     let schema: Cell = call.has(1) && !call[1].isVoid ? .table(Table(try call.table(1).snapshot)) : .void
     let first: [Expression] = [embedded(.string(source.path)), embedded(schema), embedded(.void)]
@@ -144,31 +149,55 @@ package enum ParquetCatalog {
   }
 }
 
-/// The arguments of `loadParquet`, which follow each other in the other functions too.
-private final class ParquetArguments {
-  let reader: ParquetReader
+/// The footer and the columns of one version of a file. The sources of `parquetDS` share them.
+private final class ParquetMetadata: Sendable {
+  let status: FileStatus?
   let footer: ParquetFooter
   /// The columns of the file, without an unnamed index of pandas.
   let shown: [ParquetColumn]
-  private let hidden: [ParquetColumn]
+  let hidden: [ParquetColumn]
+  /// The notice for each hidden column that is not read.
+  let indexNotices: [String?]
+
+  init(_ reader: ParquetReader, status: FileStatus?) throws {
+    self.status = status
+    footer = reader.footer
+    var all: [ParquetColumn] = try reader.columns()
+    for index in all.indices where all[index].hasFarTimestamps(in: footer) { all[index].field.milliseconds = .exact }
+    shown = all.filter { !ArrowReader.isPandasIndex($0.name) }
+    hidden = all.filter { ArrowReader.isPandasIndex($0.name) }
+    indexNotices = hidden.map { $0.indexNotice(of: reader.path, reader.footer) }
+  }
+}
+
+/// The arguments of `loadParquet`, which follow each other in the other functions too.
+private final class ParquetArguments {
+  let reader: ParquetReader
+  let metadata: ParquetMetadata
+  var footer: ParquetFooter { metadata.footer }
+  var shown: [ParquetColumn] { metadata.shown }
+  private var hidden: [ParquetColumn] { metadata.hidden }
   /// The disk of a remote session refuses the files of time zones.
   private let zoneDisk: any Disk
 
   /// The index of the argument `fileName`.
   private let first: Int
 
-  /// - Parameter held: the file, if the caller has resolved its name.
-  init(_ call: borrowing Call, _ held: DataFile? = nil) throws {
+  /// - Parameters:
+  ///   - held: the file, if the caller has resolved its name.
+  ///   - known: is used if the file still has its size and time.
+  init(_ call: borrowing Call, _ held: DataFile? = nil, known: ParquetMetadata? = nil) throws {
     first = call.index(of: "fileName")
-    let host = call.session.site.host
+    let site: Site = call.session.site
     let file: DataFile = try held ?? call.session.dataFile(try call.string(first))
-    reader = try ParquetReader(file.path, on: file.disk, host, call.session.importObserver)
-    footer = reader.footer
-    var all: [ParquetColumn] = try reader.columns()
-    for index in all.indices where all[index].hasFarTimestamps(in: footer) { all[index].field.milliseconds = .exact }
-    shown = all.filter { !ArrowReader.isPandasIndex($0.name) }
-    hidden = all.filter { ArrowReader.isPandasIndex($0.name) }
-    zoneDisk = host.disk
+    let status: FileStatus? = try file.disk.status(of: file.path)
+    let current: ParquetMetadata? = known?.status == status ? known : nil
+    reader = try ParquetReader(file.path, on: file.disk, site, call.session.importObserver, footer: current?.footer)
+    metadata = try current ?? ParquetMetadata(reader, status: status)
+    zoneDisk = site.host.disk
+    if current == nil, let (text, hint) = footer.rowCountWarning(of: file.path) {
+      try call.warn(.rowCount, text, hint: hint, subject: text)
+    }
   }
 
   /// The row groups that `startRowGroup` and `rowGroupNum` select.
@@ -210,7 +239,7 @@ private final class ParquetArguments {
     for index in columns.indices where far.contains(columns[index].name) {
       columns[index].element.milliseconds = .exact
     }
-    let start: Int = footer.rowGroups[..<groups.lowerBound].reduce(0) { $0 + $1.rowCount }
+    let start: Int = footer.rowGroups[groups].first?.firstRow ?? 0
     let count: Int = footer.rowGroups[groups].reduce(0) { $0 + $1.rowCount }
     return try reader.read(columns, rows: start..<start + count)
   }
@@ -219,6 +248,7 @@ private final class ParquetArguments {
   func columnsToRead(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
     var (names, read) = try columns(call)
     if !call.has(first + 2) || call[first + 2].isVoid { call.session.site.notifyOnce(indexNotices(besides: read)) }
+    call.session.site.notifyOnce(read.compactMap(\.notice))
     for index in read.indices { call.session.arrowTimes.apply(to: &read[index].field, column: names[index]) }
     return (names, read)
   }
@@ -228,13 +258,9 @@ private final class ParquetArguments {
     (try? column.emptyVector(on: zoneDisk)).map { TypeDesignator.name(of: $0) }
   }
 
-  /// A notice for each unnamed index that is not read, unless it has integers, which only number the rows.
   private func indexNotices(besides read: [ParquetColumn]) -> [String] {
-    hidden.filter { column in
-      !read.contains { $0.name == column.name } && !["CHAR", "SHORT", "INT", "LONG"].contains(typeName(of: column))
-    }
-    .map {
-      "the unnamed pandas index of '\(reader.path)' is left out; to read it, name \"\($0.name)\" in `columnsToLoad`"
+    zip(hidden, metadata.indexNotices).compactMap { column, notice in
+      read.contains { $0.name == column.name } ? nil : notice
     }
   }
 

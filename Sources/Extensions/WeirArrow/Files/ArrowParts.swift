@@ -3,133 +3,103 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// An Arrow IPC file as one part. Only the columns that a query uses are decoded, so the others may have any type.
-final class ArrowParts: FileParts, @unchecked Sendable {
-  // Unchecked: nothing changes after `init`.
-  private enum Column {
-    case stored(name: String)
-    /// A column that was read or computed when the file was opened, or the error that a query gets for it.
-    case ready(Result<Vector, any Error>)
+/// A column of an Arrow IPC file.
+struct IPCColumn: DeclaredColumn {
+  static let loaderName: String = "feather::load"
+
+  var field: ArrowField
+  var type: ColumnType?
+  /// A range index of pandas, which only the file's metadata describes.
+  var rangeIndex: PandasMetadata.RangeIndex?
+
+  var name: String { field.name }
+  var hasNullType: Bool { field.format == "n" }
+  var notice: String? { nil }
+}
+
+/// Arrow IPC files, each as one part. Only the columns that a query uses are decoded, so the others may have any type.
+final class ArrowParts: FileParts {
+  private struct File: @unchecked Sendable {
+    // Unchecked: nothing changes the mapped bytes.
+    let path: String
+    let content: IPCFile
+    let rowCount: Int
   }
 
   let paths: [String]
-  let shape: TableSnapshot
-  private let file: IPCFile
-  private let columns: [Column]
-  /// The notices that reading each column gives.
-  private let notices: [[String]]
-  /// The indices of the columns that lose the zone UTC.
-  private let utcColumns: Set<Int>
+  private let files: [File]
+  private let columns: UnitedColumns<IPCColumn>
   private let observer: (any ImportObserver)?
-  private let totalRowCount: Int
-  private let zone: String?
   private let site: Site
 
-  init(_ path: String, on disk: any Disk, in session: SessionContext) throws {
-    let mapped = try disk.map(path)
-    let (site, zone) = (session.site, session.timeSeriesZone?.name)
-    let observer = session.importObserver
-    let file = try KernelError.inFile(path) { try IPCFile(mapped) }
-    let rowCount = try KernelError.inFile(path) { try file.rowCount() }
-    var names: [String] = []
-    var empties: [Vector] = []
-    var columns: [Column] = []
-    var notices: [[String]] = []
-    var utcColumns: Set<Int> = []
-    for var field in file.columnFields where !ArrowReader.isPandasIndex(field.name) {
-      let name = field.name
-      var own: [String] = []
-      let times = ArrowTimes(zone: zone) { own.append($0) }.noting { _ in utcColumns.insert(names.count) }
-      times.apply(to: &field, column: name)
-      var column = Column.stored(name: name)
-      var empty: Vector
-      do {
-        // The disk of a remote session refuses the files of time zones.
-        let reader = try KernelError.inFile(path) {
-          try KernelError.inColumn(name) { try ArrowColumnReader(field, on: site.host.disk) }
-        }
-        empty = reader.vector
-        if reader.mayChangeType {
-          let values = try Self.read([name], of: file, at: path, zone: zone, site, observer)[0]
-          column = .ready(.success(values))
-          empty = values.slice(0, 0)
-        }
-      } catch let error as KernelError where error.kind != .interrupted {
-        column = .ready(.failure(error))
-        empty = try .empty(.double)
+  init(_ paths: [String], on disk: any Disk, in session: SessionContext) throws {
+    var files: [File] = []
+    var columns = UnitedColumns<IPCColumn>(in: session)
+    for path in paths {
+      let mapped: MappedFile = try disk.map(path)
+      let content: IPCFile = try KernelError.inFile(path) { try IPCFile(mapped) }
+      var rowCount: Int = try KernelError.inFile(path) { try content.rowCount() }
+      var own: [IPCColumn] = content.columnFields.filter { !ArrowReader.isPandasIndex($0.name) }
+        .map { IPCColumn(field: $0) }
+      let pandas: PandasMetadata = PandasMetadata(content.pandasText)
+      if let index = pandas.rangeIndex(besides: own.map(\.name), rowCount: own.isEmpty ? nil : rowCount) {
+        own.append(IPCColumn(field: ArrowField(name: index.name, format: "l"), rangeIndex: index))
+        rowCount = index.count
       }
-      names.append(name)
-      empties.append(empty)
-      columns.append(column)
-      notices.append(own)
+      files.append(File(path: path, content: content, rowCount: rowCount))
+      columns.add(path, own, hasRows: rowCount > 0)
     }
-    let pandas = PandasMetadata(file.pandasText)
-    if let index = pandas.rangeIndex(besides: names, rowCount: names.isEmpty ? nil : rowCount) {
-      names.append(index.name)
-      empties.append(try .empty(.long))
-      columns.append(.ready(.success(try index.vector())))
-      notices.append([])
-      totalRowCount = index.count
-    } else {
-      totalRowCount = rowCount
+    try columns.unite(in: session, isFar: { _, _ in false }) { column, file in
+      // The query reports a column that cannot be read.
+      (try? ArrowParts.read([column], of: files[file], session.site, nil)[0].hasValues) ?? true
     }
-    paths = [path]
-    shape = try KernelError.inFile(path) { try TableSnapshot(names: names, columns: empties) }
-    self.file = file
+    self.paths = paths
+    self.files = files
     self.columns = columns
-    self.notices = notices
-    self.utcColumns = utcColumns
-    self.observer = observer
-    self.zone = zone
-    self.site = site
+    observer = session.importObserver
+    site = session.site
   }
 
-  /// The name of each stored column, its Arrow type, and the type that it is read as, which is empty if Weir has none.
-  var storedTypes: [[String]] {
-    let fields: [ArrowField] = file.columnFields.filter { !ArrowReader.isPandasIndex($0.name) }
-    return fields.enumerated().map { index, field in
-      if case .ready(.failure) = columns[index] { return [field.name, field.typeName, ""] }
-      return [field.name, field.typeName, TypeDesignator.name(of: shape.columns[index])]
-    }
-  }
-
-  /// - Returns: the columns in the order of `names`.
   private static func read(
-    _ names: [String], of file: IPCFile, at path: String, zone: String?, _ site: Site, _ observer: (any ImportObserver)?
+    _ columns: [IPCColumn], of file: File, _ site: Site, _ observer: (any ImportObserver)?
   ) throws -> [Vector] {
-    guard !names.isEmpty else { return [] }
-    return try KernelError.inFile(path) {
-      // `giveNotices` gives the notices of the columns that a query uses.
-      let times = ArrowTimes(zone: zone) { _ in }.noting { if $0 == .emptyStrings { observer?.note($0) } }
-      let table = try file.read(columns: names, times: times, on: site.host).table?.snapshot
-      return try names.map { name in
-        guard let table, let index = table.names.firstIndex(of: name) else {
-          throw KernelError.invalidArrow("it has no column `\(name)`")
-        }
-        return table.columns[index]
+    let fields: [ArrowField] = columns.filter { $0.rangeIndex == nil }.map(\.field)
+    // `giveNotices` gives the notices of the columns that a query uses.
+    let times = ArrowTimes(zone: nil) { _ in }.noting { if $0 == .emptyStrings { observer?.note($0) } }
+    var table: TableSnapshot?
+    if !fields.isEmpty {
+      // The disk of a remote session refuses the files of time zones.
+      table = try file.content.read(columns: fields.map(\.name), times: times, on: site.host) { own in
+        own = fields.first { $0.name == own.name } ?? own
+      }.table?.snapshot
+    }
+    return try columns.map { column in
+      let stored: Vector? = table.flatMap { all in all.names.firstIndex(of: column.name).map { all.columns[$0] } }
+      guard let values = try column.rangeIndex?.vector() ?? stored else {
+        throw KernelError.invalidArrow("it has no column `\(column.name)`")
       }
+      return try KernelError.inColumn(column.name) { try column.converted(values) }
     }
   }
 
-  var hasFolderKeys: Bool { false }
-  func rowCount(of part: Int) -> Int { totalRowCount }
+  var shape: TableSnapshot { columns.shape }
+  var union: FileUnion { columns.union }
+  /// One file is no data set.
+  var hasFolderKeys: Bool { paths.count > 1 }
+  func rowCount(of part: Int) -> Int { files[part].rowCount }
 
   func read(_ indices: [Int], of part: Int) throws -> [Vector] {
-    let names = indices.compactMap { index -> String? in
-      if case .stored(let name) = columns[index] { name } else { nil }
-    }
-    var stored = try Self.read(names, of: file, at: paths[0], zone: zone, site, observer)[...]
-    return try indices.map { index in
-      guard case .ready(let values) = columns[index] else { return stored.removeFirst() }
-      return try values.get().sharingHeader()
+    try columns.read(indices, of: part, rowCount: files[part].rowCount) { stored in
+      do { return try Self.read(stored, of: files[part], site, observer) } catch let error as KernelError
+        where ![.range, .type, .interrupted].contains(error.kind)
+      {
+        throw error.prefixed("'\(paths[part])': ")
+      }
     }
   }
 
   func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }
-  func giveNotices(of column: Int) {
-    site.notifyOnce(notices[column])
-    if utcColumns.contains(column) { observer?.note(.utcZone) }
-  }
+  func giveNotices(of column: Int) throws { try columns.giveNotices(of: column) }
 }
 
 extension KernelError {

@@ -6,6 +6,8 @@ import WeirTables
 protocol ColumnFileParts: FileParts {
   /// False if each read has a high fixed cost, so that several columns should be read at once.
   var readsSingleColumns: Bool { get }
+  /// False if a read takes so much memory that parts should be read one at a time.
+  var readsAhead: Bool { get }
   /// - Parameter positions: only these rows, which ascend strictly; nil for all.
   func read(_ column: Int, of part: Int, at positions: [Int]?) throws -> Vector
 }
@@ -72,7 +74,7 @@ final class ColumnFileScan: Sendable {
     func column(_ index: Int) throws -> Vector {
       if let values = try key(index, rowCount) { return values }
       guard rowCount > 0 else { return scan.files.shape.columns[index].sharingHeader() }
-      scan.files.giveNotices(of: index)
+      try scan.files.giveNotices(of: index)
       return try readsInParallel ? scan.files.read(index, of: part, at: nil) : scan.readLong(index, of: part)
     }
 
@@ -81,7 +83,7 @@ final class ColumnFileScan: Sendable {
         return try column(index).gather(positions)
       }
       if let values = try key(index, positions.count) { return values }
-      scan.files.giveNotices(of: index)
+      try scan.files.giveNotices(of: index)
       return try scan.take(index, of: part)?.gather(positions) ?? scan.files.read(index, of: part, at: positions)
     }
 
@@ -124,7 +126,7 @@ final class ColumnFileScan: Sendable {
   /// The part, and those to read ahead.
   private func plan(_ column: Int, of part: Int, _ state: inout State) -> [Int] {
     var parts: [Int] = [part]
-    if let last = state.lastParts[column], last < part {
+    if let last = state.lastParts[column], last < part, files.readsAhead {
       var room: Int = FileTable.aheadCellsMax - state.aheadCells
       for other in (part + 1..<part + 4 * threads.parallelism) where parts.count < threads.parallelism {
         guard let rowCount = state.rowCounts[other], rowCount <= room else { continue }

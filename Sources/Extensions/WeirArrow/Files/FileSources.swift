@@ -31,17 +31,24 @@ package enum FileSources {
   private static func open(
     _ name: String, _ paths: [String], among listed: [String], on disk: any Disk, in session: SessionContext
   ) throws -> Cell {
-    let files: any FileParts
+    var files: any FileParts
     if try isParquet(paths[0], on: disk) {
       files = try ParquetParts(paths, on: disk, in: session)
     } else if try isArrow(paths[0], on: disk) {
-      guard paths.count == 1 else { throw KernelError.unsupported("'\(name)' matches several Arrow files; name one") }
-      files = try ArrowParts(paths[0], on: disk, in: session)
-    } else if try isReadWhole(paths[0], on: disk) {
+      files = try ArrowParts(paths, on: disk, in: session)
+    } else if try isReadWhole(paths, on: disk) {
       // The patterns of `loadText` have no `**`.
       return try loadWhole(name.contains("**") ? .vector(StringVector(paths)) : .string(name), in: session)
     } else {
-      files = try TextParts(paths, on: disk, in: session)
+      let filled = try TextParts(paths, on: disk, in: session, skipsBlankFiles: true)
+      // Some of the listed objects may all be blank. Otherwise, a blank file gives its error.
+      let isBlank: Bool = filled.paths.isEmpty && listed.isEmpty
+      files = isBlank ? try TextParts(paths, on: disk, in: session, skipsBlankFiles: false) : filled
+    }
+    if files.union.warning() != nil {
+      let keyed: PartlyStoredKeys? = try PartlyStoredKeys(files)
+      if let keyed { files = keyed }
+      if let warning = files.union.warning(supplied: keyed?.supplied ?? [:]) { try session.warn(warning) }
     }
     return Cell(object: try FileTable(files, among: listed, threads: session.host.threads), kind: .resource)
   }
@@ -50,6 +57,7 @@ package enum FileSources {
   private static func paths(_ name: String, on disk: any Disk, in session: SessionContext) throws -> [String] {
     var paths: [String] = []
     var others: [String] = []
+    var tables: TableFormats = TableFormats(on: disk)
     for path in try matches(name, in: nil, on: disk) {
       try Interruption.check()
       guard let status = try disk.status(of: path) else { continue }
@@ -58,7 +66,8 @@ package enum FileSources {
         if path == name || status.size > 0 && !isHidden(path) { paths.append(path) }
         continue
       }
-      let files = try entries(below: path, on: disk).filter { $0.status.kind == .file && $0.status.size > 0 }
+      let files = try entries(below: path, on: disk) { tables.look(into: $0, names: $1) }
+        .filter { $0.status.kind == .file && $0.status.size > 0 }
       let kinds = [parquetEndings, textEndings].map { endings in files.map(\.path).filter { has(endings, $0) } }
       guard kinds.contains(where: \.isEmpty) else {
         let pattern = FilePath.join(path, "**/*.parquet")
@@ -79,6 +88,10 @@ package enum FileSources {
     guard !paths.isEmpty else {
       let text: String = isFolder ? "there is no Parquet or CSV file in '\(name)'" : "no file matches '\(name)'"
       throw KernelError(.io, text, hint: warning.map { "\($0.text); \($0.hint)" })
+    }
+    // One file that is named is read as it is.
+    if paths != [name], !has(textEndings, paths[0]), let (text, hint) = tables.warning(for: paths) {
+      try session.warn(.tableFormat, at: .none, text, hint: hint, subject: text)
     }
     if let (text, hint) = warning { try session.warn(.skippedFiles, at: .none, text, hint: hint, subject: text) }
     return paths
@@ -112,12 +125,17 @@ package enum FileSources {
   }
 
   /// The files and folders at any depth, without hidden ones. A folder that links lead to again is left out.
-  private static func entries(below root: String, on disk: any Disk) throws -> [(path: String, status: FileStatus)] {
+  /// - Parameter visit: gets each folder with all names in it.
+  private static func entries(
+    below root: String, on disk: any Disk, visit: (String, [String]) -> Void = { _, _ in }
+  ) throws -> [(path: String, status: FileStatus)] {
     var (found, folders) = ([(path: String, status: FileStatus)](), [root])
     var seen: Set = [ByteKey(try disk.canonical(root))]
     while let folder = folders.popLast() {
       try Interruption.check()
-      for name in try disk.list(folder) where !isHidden(name) {
+      let names: [String] = try disk.list(folder)
+      visit(folder, names)
+      for name in names where !isHidden(name) {
         let path = FilePath.entry(name, of: folder)
         guard let status = try disk.status(of: path) else { continue }
         if status.kind == .directory {
@@ -153,14 +171,17 @@ package enum FileSources {
     return withExtendedLifetime(file) { IPCFile.begins(file.bytes) }
   }
 
-  /// True for JSON, for a workbook, and for a pipe, which can be read only once.
-  private static func isReadWhole(_ path: String, on disk: any Disk) throws -> Bool {
-    guard try disk.status(of: path)?.kind == .file else { return true }
-    guard !has(textEndings, path) else { return false }
-    let file = try disk.map(path)
-    if withExtendedLifetime(file, { ZipArchive.begins(file.bytes) }) { return true }
-    let input = try TextInput(file, path: path)
-    return input.isJSON || input.isJSONArrays
+  /// True for JSON, for workbooks, and for a pipe, which can be read only once. The first file that is not blank decides.
+  private static func isReadWhole(_ paths: [String], on disk: any Disk) throws -> Bool {
+    for path in paths {
+      guard try disk.status(of: path)?.kind == .file else { return true }
+      guard !has(textEndings, path) else { return false }
+      let file = try disk.map(path)
+      if withExtendedLifetime(file, { ZipArchive.begins(file.bytes) }) { return true }
+      let input = try TextInput(file, path: path)
+      if !input.isBlank { return input.isJSON || input.isJSONArrays }
+    }
+    return false
   }
 
   private static func loadWhole(_ files: consuming Cell, in session: SessionContext) throws -> Cell {
@@ -171,6 +192,12 @@ package enum FileSources {
   }
 }
 
+extension SessionContext {
+  fileprivate func warn(_ warning: TextWarning) throws {
+    try warn(warning.kind, at: .none, warning.text, hint: warning.hint, subject: warning.text)
+  }
+}
+
 /// CSV files as parts.
 private final class TextParts: FileParts {
   let shape: TableSnapshot
@@ -178,20 +205,21 @@ private final class TextParts: FileParts {
   private let origin: WarningOrigin
   private let hasWarned: Atomic<Bool> = Atomic(false)
 
-  init(_ paths: [String], on disk: any Disk, in session: SessionContext) throws {
+  init(_ paths: [String], on disk: any Disk, in session: SessionContext, skipsBlankFiles: Bool) throws {
     var format = try TextFormat()
     format.zone = session.timeSeriesZone
     origin = WarningOrigin(session, at: .none)
     var host: Host = session.host
     host.disk = disk
-    files = try TextFileSet(paths, format, on: host)
+    files = try TextFileSet(paths, format, on: host, skipsBlankFiles: skipsBlankFiles) {
+      session.wantsNotice(.renamedColumns, about: $0)
+    }
     shape = try TableSnapshot(names: files.columns.map(\.name), columns: files.columns.map { try .empty($0.type) })
     session.site.notifyOnce(files.notices)
-    for warning in files.warnings {
-      try session.warn(warning.kind, at: .none, warning.text, hint: warning.hint, subject: warning.text)
-    }
+    for warning in files.warnings { try session.warn(warning) }
   }
 
+  var union: FileUnion { files.files }
   var storesRows: Bool { true }
   var paths: [String] { files.parts.map(\.path) }
   func rowCount(of part: Int) throws -> Int { try files.read([], of: files.parts[part], warn: warn).rowCount }

@@ -1,4 +1,5 @@
 import Synchronization
+import WeirAnalytics
 import WeirHost
 import WeirQueries
 import WeirRuntime
@@ -8,6 +9,8 @@ import WeirTables
 protocol FileParts: Sendable {
   /// The columns, without rows.
   var shape: TableSnapshot { get }
+  /// The columns that each readable file has.
+  var union: FileUnion { get }
   /// Whether folders named `key=value` add columns.
   var hasFolderKeys: Bool { get }
   /// Whether a read of any column has to scan the bytes of all.
@@ -19,7 +22,8 @@ protocol FileParts: Sendable {
   /// See `PartitionView`.
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
   /// Tells the user how the values of a column are changed, when a query uses it.
-  func giveNotices(of column: Int)
+  /// - Throws: `.value` when warnings are errors.
+  func giveNotices(of column: Int) throws
 }
 
 extension FileParts {
@@ -73,7 +77,7 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     state = Mutex(State())
     expected = []
     columnScan = ColumnFileScan(files, threads)
-    // A column of the files hides a key of its name.
+    // A column of the files hides a key of its name; see `PartlyStoredKeys`.
     let all: [String] = listed + files.paths
     let found = files.hasFolderKeys ? try FolderKeys.columns(of: all) : []
     var own = found.filter { files.shape.columnIndex($0.name) == nil }
@@ -132,7 +136,7 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     return ComputedRows(rowCount: rowCount) { [self] column in
       if let values = try repeatedKey(column, of: part, count: rowCount) { return values }
       guard rowCount > 0 else { return shape.columns[column].sharingHeader() }
-      files.giveNotices(of: column)
+      try files.giveNotices(of: column)
       return try read(column, of: part)
     }
   }

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirTables
 
 /// The columns that the folders of a partitioned data set give, as `date` in `ticks/date=2024-01-05/0.parquet`.
@@ -20,6 +21,37 @@ enum FolderKeys {
       }
     }
     return try names.map { ($0, try typed(texts[$0] ?? []), texts[$0] ?? []) }
+  }
+
+  /// The values of a key that some files store as a column, in the type of that column or else in a wider one.
+  /// - Parameter stored: that column, without rows; nil if no file with rows has it.
+  /// - Returns: nil if no type holds both.
+  static func values(_ texts: [String], beside stored: Vector?) throws -> Vector? {
+    let own: Vector = try typed(texts)
+    guard let stored else { return own }
+    guard stored.storage != .array else { return nil }
+    // The conversion of strings tolerates more than the keys may differ, so each result is compared with its text.
+    if !(own.type.hasDate && stored.type.hasDate),
+      let converted = try? StringVector(texts).cast(to: stored.type, scale: stored.scale),
+      texts.indices.allSatisfy({ texts[$0].isEmpty || spells(texts[$0], converted, at: $0) })
+    {
+      return converted
+    }
+    guard let common = try FileUnion.commonType(stored, own) else { return nil }
+    return try? own.converted(to: common.columnType, "")
+  }
+
+  private static func spells(_ text: String, _ values: Vector, at row: Int) -> Bool {
+    guard !values.isNull(at: row) else { return false }
+    switch values.type {
+    case .bool: return text.lowercased() == (values.cell(at: row).rawInteger == 0 ? "false" : "true")
+    case .float, .double: return Double(text) != nil
+    case let type where type.category == .integral: return Int64(text) == values.cell(at: row).rawInteger
+    case let type where type.isDecimal: return Double(text) == Double(values.text(at: row))
+    case let type where type.hasDate:
+      return Array(text.utf8).withUnsafeBufferPointer { TemporalParser.offsetSeconds(in: $0) } == nil
+    default: return true
+    }
   }
 
   /// The values in the first type that all of them have, or else as strings. They also stay strings if two of them

@@ -3,220 +3,157 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// Parquet files as parts: each is one or more row groups. Columns are matched by name, and one that a file lacks is
-/// null there.
+/// Parquet files as parts: each is one or more row groups, or a piece of a long one.
 final class ParquetParts: ColumnFileParts, @unchecked Sendable {
   // Unchecked: nothing changes after `init`.
-  private struct File {
-    let footer: ParquetFooter
-    /// The index in `layouts`.
-    let layout: Int
-  }
-
   private struct Part {
     let path: String
-    /// An error for a file that cannot be read, which fails only a query that needs it.
+    /// The index in `footers`. An error for a file that cannot be read, which fails only a query that needs it.
     let file: Result<Int, any Error>
-    var groups = 0..<0
-    var rows = 0..<0
+    var rows: Range<Int> = 0..<0
   }
 
-  private(set) var shape: TableSnapshot
-  private var files: [File] = []
-  /// The columns that some files have in common, at their indices in `shape`. A layout may end early.
-  private var layouts: [[ParquetColumn?]] = []
+  private var footers: [ParquetFooter] = []
   private var parts: [Part] = []
-  /// The errors of the columns that cannot be read, by index.
-  private var failures: [Int: KernelError] = [:]
-  /// The notices that reading a column gives, by index.
-  private var notices: [Int: Set<String>] = [:]
-  /// The indices of the columns that lose the zone UTC.
-  private var utcColumns: Set<Int> = []
+  private var columns: UnitedColumns<ParquetColumn>
+  /// Lets one read run at a time; nil unless the files have pages of which only one may fit into memory.
+  private var longPageLock: RecursiveLock?
   private let observer: (any ImportObserver)?
   private let disk: any Disk
   private let site: Site
+  private let hasSessionZone: Bool
 
   /// Smaller row groups go together, because each part has a fixed cost.
-  private static let partRowsMin = 1 << 18
+  private static let partRowsMin: Int = 1 << 18
+  /// Row groups with half as many rows again are cut into pieces of at most this size.
+  private static let pieceRowsMax: Int = 1 << 20
 
   init(_ paths: [String], on disk: any Disk, in session: SessionContext) throws {
-    (self.disk, site) = (disk, session.site)
+    self.disk = disk
+    site = session.site
     observer = session.importObserver
-    shape = TableSnapshot(differentNames: [], columns: [])
-    var names = Names()
+    hasSessionZone = session.timeSeriesZone != nil
+    columns = UnitedColumns(in: session)
+    var stored: [ParquetColumn] = []
+    var indexNotice: String?
     for (path, result) in zip(paths, try footers(of: paths)) {
       try Interruption.check()
       do {
         let footer: ParquetFooter = try result.get()
-        if files.last?.footer.hasColumns(of: footer) != true { layouts.append(try layout(of: footer, path, &names)) }
-        add(path, File(footer: footer, layout: layouts.count - 1))
+        let isNew: Bool = footers.last?.hasColumns(of: footer) != true
+        if isNew {
+          stored = try ParquetColumn.all(of: footer, zoneDisk: site.host.disk) {
+            try ParquetReader(path, on: disk, site, nil, footer: footer).duckDBFields()
+          }
+        }
+        indexNotice = indexNotice ?? stored.last(where: Self.isLeftOut)?.indexNotice(of: path, footer)
+        columns.add(path, isNew ? stored.filter { !Self.isLeftOut($0) } : nil, hasRows: footer.rowCount > 0)
+        addParts(of: path, footer, isDecodedByWeir: stored.allSatisfy { $0.obstacle == nil })
       } catch {
         parts.append(Part(path: path, file: .failure(error)))
       }
     }
-    if files.isEmpty { _ = try parts[0].file.get() }
-    guard !names.all.isEmpty else { throw KernelError.value("'\(paths[0])' has no column to read") }
-    let zone: String? = session.timeSeriesZone?.name
-    var shapes: [(column: ParquetColumn, empty: Vector)] = []
-    let columns: [Vector] = try names.all.indices.map { try unify($0, named: names.all[$0], zone: zone, &shapes) }
-    shape = TableSnapshot(differentNames: names.all, columns: columns)
-  }
-
-  /// The distinct names of the columns of all files.
-  private struct Names {
-    private(set) var all: [String] = []
-    private var indices: [String: Int] = [:]
-    /// The first spelling of each name, by its lower case.
-    private var spellings: [String: String] = [:]
-
-    /// Returns the index of each name of a file. A name gets the case that it first had, as a query ignores case. The
-    /// names of one file stay different.
-    mutating func add(_ given: [String]) -> [Int] {
-      var taken = Set(given)
-      let names: [String] = taken.count == given.count ? given : ColumnNames.unique(given, separator: "_")
-      if taken.count < given.count { taken = Set(names) }
-      indices.reserveCapacity(names.count)
-      spellings.reserveCapacity(names.count)
-      return names.map { own in
-        let key: String = own.lowercased()
-        let first: String? = spellings[key]
-        if first == nil { spellings[key] = own }
-        let name: String = first.map { taken.insert($0).inserted ? $0 : own } ?? own
-        if let index = indices[name] { return index }
-        indices[name] = all.count
-        all.append(name)
-        return all.count - 1
-      }
+    if footers.isEmpty { _ = try parts[0].file.get() }
+    guard !union.names.isEmpty else { throw KernelError.value("'\(paths[0])' has no column to read") }
+    let files: [FileUnion.File] = union.files
+    try columns.unite(in: session, isFar: { $0.hasFarTimestamps(in: footers[$1]) }) {
+      hasValues($0, in: files[$1].path, footers[$1])
+    }
+    if let indexNotice { site.notifyOnce([indexNotice]) }
+    for (file, footer) in zip(files, footers) {
+      guard let (text, hint) = footer.rowCountWarning(of: file.path) else { continue }
+      try session.warn(.rowCount, at: .none, text, hint: hint, subject: text)
     }
   }
 
-  private func layout(of footer: ParquetFooter, _ path: String, _ names: inout Names) throws -> [ParquetColumn?] {
-    var columns: [ParquetColumn] = try ParquetColumn.all(of: footer) {
-      try ParquetReader(path, on: disk, site.host, nil, footer: footer).duckDBFields()
-    }
-    // An unnamed index of integers only numbers the rows.
-    columns.removeAll { $0.field.format == "l" && ArrowReader.isPandasIndex($0.name) }
-    let indices: [Int] = names.add(columns.map { $0.name })
-    var layout = [ParquetColumn?](repeating: nil, count: names.all.count)
-    for place in columns.indices where columns[place].leaf?.annotation != .null {
-      layout[indices[place]] = columns[place]
-    }
-    return layout
+  /// An unnamed index of integers usually only numbers the rows.
+  private static func isLeftOut(_ column: ParquetColumn) -> Bool {
+    column.field.format == "l" && ArrowReader.isPandasIndex(column.name)
   }
 
-  private func column(_ index: Int, of file: File) -> ParquetColumn? {
-    index < layouts[file.layout].count ? layouts[file.layout][index] : nil
+  private func open(_ path: String) throws -> any OpenFile {
+    try (disk as? any URLDisk)?.openRanges(path) ?? ParquetReader.open(path, on: disk)
   }
 
   private func footers(of paths: [String]) throws -> [Result<ParquetFooter, any Error>] {
     var footers: [Result<ParquetFooter, any Error>] = []
     try site.host.threads.mapInWaves(paths.count) { index in
-      Result {
-        let path: String = paths[index]
-        let file: any OpenFile = try (disk as? any URLDisk)?.openRanges(path) ?? ParquetReader.open(path, on: disk)
-        return try ParquetFooter(file, path: path)
-      }
+      Result { try ParquetFooter(try open(paths[index]), path: paths[index]) }
     } take: {
       footers += $0
     }
     return footers
   }
 
-  private func add(_ path: String, _ file: File) {
+  /// Reads the column up to its first value, if the footer does not tell.
+  private func hasValues(_ column: ParquetColumn, in path: String, _ footer: ParquetFooter) -> Bool {
+    if let known = column.hasValues(in: footer) { return known }
+    // The query reports a column that cannot be read.
+    guard let reader = try? ParquetReader(path, on: disk, site, nil, footer: footer) else { return true }
+    var rows: Range<Int> = 0..<min(footer.rowCount, 1024)
+    while !rows.isEmpty {
+      guard (try? reader.read([column], rows: rows)[0].hasValues) == false else { return true }
+      rows = (rows.upperBound..<footer.rowCount).prefix(Self.pieceRowsMax)
+    }
+    return false
+  }
+
+  // MARK: Parts
+
+  /// - Parameter isDecodedByWeir: false if DuckDB reads a column, which would decode a row group for each of its pieces.
+  private func addParts(of path: String, _ footer: ParquetFooter, isDecodedByWeir: Bool) {
     // DuckDB finds a part of a file by its row numbers.
     let canSplit: Bool =
-      file.footer.rowGroups.count > 1
-      && !file.footer.nodes.contains { $0.name.lowercased() == ParquetReader.rowNumberName }
-    var part = Part(path: path, file: .success(files.count))
-    for (index, group) in file.footer.rowGroups.enumerated() {
-      if canSplit, part.rows.count >= Self.partRowsMin {
-        parts.append(part)
-        part.groups = index..<index
-        part.rows = part.rows.upperBound..<part.rows.upperBound
+      isDecodedByWeir || !footer.nodes.contains { $0.name.lowercased() == ParquetReader.rowNumberName }
+    var part = Part(path: path, file: .success(footers.count))
+    for group in footer.rowGroups {
+      let count: Int = isDecodedByWeir ? pieceCount(of: group, in: path, footer) : 1
+      for piece in 1...count {
+        if piece > 1 || canSplit && part.rows.count >= Self.partRowsMin {
+          parts.append(part)
+          part.rows = part.rows.upperBound..<part.rows.upperBound
+        }
+        part.rows = part.rows.lowerBound..<group.firstRow + group.rowCount * piece / count
       }
-      part.groups = part.groups.lowerBound..<index + 1
-      part.rows = part.rows.lowerBound..<part.rows.upperBound + group.rowCount
     }
     parts.append(part)
-    files.append(file)
+    footers.append(footer)
   }
 
-  /// Makes all files read a column in one type.
-  /// - Parameter shapes: a column of each type that has occurred, and its vector without rows.
-  /// - Returns: the column without rows.
-  private func unify(
-    _ index: Int, named name: String, zone: String?, _ shapes: inout [(column: ParquetColumn, empty: Vector)]
-  ) throws -> Vector {
-    var common: Vector?
-    do {
-      for layout in layouts.indices where index < layouts[layout].count {
-        guard layouts[layout][index]?.element.format.utf8.first == UInt8(ascii: "t"),
-          var field = layouts[layout][index]?.field
-        else { continue }
-        let times = ArrowTimes(zone: zone) { self.notices[index, default: []].insert($0) }
-        times.noting { _ in self.utcColumns.insert(index) }.apply(to: &field, column: name)
-        layouts[layout][index]?.field = field
-      }
-      let isFar: Bool =
-        hasMicroseconds(index) && files.contains { column(index, of: $0)?.hasFarTimestamps(in: $0.footer) == true }
-      for layout in layouts.indices where index < layouts[layout].count {
-        if isFar, let field = layouts[layout][index]?.field, field.format.hasPrefix("tsu"),
-          field.milliseconds == .ifNeeded
-        {
-          layouts[layout][index]?.field.milliseconds = .exact
-        }
-        guard let column = layouts[layout][index] else { continue }
-        let known: Int? = shapes.indices.last { shapes[$0].column.hasType(of: column) }
-        if known == nil { shapes.append((column, try column.emptyVector(on: site.host.disk))) }
-        let own: Vector = shapes[known ?? shapes.count - 1].empty
-        common = try common.map { $0 === own ? own : try Self.commonColumn($0, own) } ?? own
-      }
-    } catch let error as KernelError {
-      failures[index] = KernelError(error.kind, "column `\(name)`: \(error.text)", cause: error.cause)
+  private func pieceCount(of group: ParquetFooter.RowGroup, in path: String, _ footer: ParquetFooter) -> Int {
+    let size: Int = ExecutionMode.size(Self.pieceRowsMax, eager: 100)
+    guard group.rowCount > size + size / 2, let largest = group.columns.max(by: { $0.plainSize < $1.plainSize }),
+      let file = try? open(path),
+      let pageRows = try? ParquetPages(file, size: footer.fileSize, verifiesChecksums: false).firstValueCount(
+        of: largest)
+    else { return 1 }
+    if pageRows > Self.pieceRowsMax {
+      // DuckDB and fastparquet write such pages. Each piece decompresses its whole page, which pays only to save memory.
+      guard group.rowCount > MemoryLimit.bytes / 128 else { return 1 }
+      longPageLock = RecursiveLock()
     }
-    let empty: Vector = try common?.sharingHeader() ?? .empty(.double)
-    for layout in layouts.indices where index < layouts[layout].count {
-      layouts[layout][index]?.type = (empty.type, empty.scale, empty.storage == .array)
-    }
-    return empty
+    return min((group.rowCount + size - 1) / size, 1 << 11)
   }
 
-  private func hasMicroseconds(_ index: Int) -> Bool {
-    layouts.contains { index < $0.count && $0[index]?.element.format.utf8.starts(with: "tsu".utf8) == true }
-  }
-
-  /// - Throws: `.type` when no type holds the values of both.
-  private static func commonColumn(_ left: Vector, _ right: Vector) throws -> Vector {
-    let (first, second) = (TypeDesignator.name(of: left), TypeDesignator.name(of: right))
-    if first == second { return left }
-    if !(left is ArrayVector), !(right is ArrayVector) {
-      let types = [left.type, right.type]
-      if types.allSatisfy(\.isDecimal) { return try .empty(.decimal128, scale: max(left.scale, right.scale)) }
-      if types.allSatisfy({ $0 == .string || $0 == .symbol }) { return try .empty(.string) }
-      if types.allSatisfy({ $0.category == .integral }) {
-        return left.storage.width > right.storage.width ? left : right
-      }
-      if types.allSatisfy({ $0.category == .integral || $0.category == .floating }) { return try .empty(.double) }
-      if types.allSatisfy({ $0 == .datetime || $0 == .timestamp || $0 == .nanotimestamp }) {
-        return left.type.nanosecondsPerUnit < right.type.nanosecondsPerUnit ? left : right
-      }
-    }
-    throw KernelError.type("it is \(first) in one file and \(second) in another")
-  }
-
-  /// Whether `commonColumn` would keep the type of a column for any further file. A column of only nulls has no type.
+  /// Whether a query on only these objects of a data set may trust the type and the zone of a column.
   func hasFinalType(_ index: Int) -> Bool {
-    let empty: Vector = shape.columns[index]
-    let widens: Bool =
-      switch empty.type {
+    let own: [(column: ParquetColumn, footer: ParquetFooter)] = footers.indices.compactMap { file in
+      columns.column(index, of: file).map { ($0, footers[file]) }
+    }
+    let type: ElementType = shape.columns[index].type
+    let mayChange: Bool =
+      switch type {
       case .float, .symbol, .datetime, .timestamp: true
-      // A far time in any file makes a column of microseconds a TIMESTAMP.
-      case .nanotimestamp: hasMicroseconds(index)
-      default: empty.type.category == .integral || empty.type.isDecimal
+      // A far time in any file makes a column of microseconds a TIMESTAMP, and the first file decides the zone.
+      case .nanotimestamp:
+        own.contains { $0.column.element.format.hasPrefix("tsu") || !hasSessionZone && $0.column.element.zone != nil }
+      default: type.category == .integral || type.isDecimal
       }
-    return !widens && failures[index] == nil && files.contains { column(index, of: $0) != nil }
+    return !mayChange && !columns.hasFailed(index) && own.contains { $0.column.hasValues(in: $0.footer) != false }
   }
 
+  var shape: TableSnapshot { columns.shape }
+  var union: FileUnion { columns.union }
   var paths: [String] { parts.map(\.path) }
 
   func rowCount(of part: Int) throws -> Int {
@@ -225,55 +162,38 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
   }
 
   /// DuckDB parses the footer again for each read.
-  var readsSingleColumns: Bool { files.allSatisfy { $0.footer.obstacles.isEmpty } }
+  var readsSingleColumns: Bool { footers.allSatisfy { $0.obstacles.isEmpty } }
+  var readsAhead: Bool { longPageLock == nil }
 
   func read(_ indices: [Int], of part: Int) throws -> [Vector] { try read(indices, of: parts[part], at: nil) }
 
   func read(_ index: Int, of part: Int, at positions: [Int]?) throws -> Vector {
-    try read([index], of: parts[part], at: positions)[0]
+    guard let longPageLock else { return try read([index], of: parts[part], at: positions)[0] }
+    return try longPageLock.withLock { try read([index], of: parts[part], at: positions)[0] }
   }
 
   private func read(_ indices: [Int], of part: Part, at positions: [Int]?) throws -> [Vector] {
-    let file: File = files[try part.file.get()]
-    for index in indices { if let failure = failures[index] { throw failure } }
-    let columns: [ParquetColumn?] = indices.map { column($0, of: file) }
-    let stored: [ParquetColumn] = columns.compactMap { $0 }
-    var vectors: ArraySlice<Vector> = []
-    if !stored.isEmpty {
-      let reader = try ParquetReader(part.path, on: disk, site.host, observer, footer: file.footer)
-      do { vectors = try reader.read(stored, rows: part.rows, at: positions)[...] } catch let error as KernelError
-        where error.kind == .range || error.kind == .type
-      {
-        throw error.prefixed("'\(part.path)': ")
-      }
-    }
-    return try indices.indices.map { place in
-      guard columns[place] == nil else { return vectors.removeFirst() }
-      let (empty, count) = (shape.columns[indices[place]], positions?.count ?? part.rows.count)
-      let nulls: Vector = try Vector.nulls(empty.type, count: count, scale: empty.scale)
-      guard empty.storage == .array else { return nulls }
-      try BufferPool.checkRoom(rowNumbers: count)
-      return ArrayVector(offsets: Array(0...count), values: nulls)
+    let file: Int = try part.file.get()
+    return try columns.read(indices, of: file, rowCount: positions?.count ?? part.rows.count) { stored in
+      try ParquetReader(part.path, on: disk, site, observer, footer: footers[file])
+        .read(stored, rows: part.rows, at: positions)
     }
   }
 
-  func giveNotices(of column: Int) {
-    if let own = notices[column] { site.notifyOnce(own.sorted()) }
-    if utcColumns.contains(column) { observer?.note(.utcZone) }
-  }
+  func giveNotices(of column: Int) throws { try columns.giveNotices(of: column) }
 
   // MARK: Statistics
 
   func valueRanges(of index: Int) throws -> (low: Vector, high: Vector)? {
     let empty: Vector = shape.columns[index]
-    guard !(empty is ArrayVector), !empty.type.isDecimal, failures[index] == nil else { return nil }
+    guard !(empty is ArrayVector), !empty.type.isDecimal, !columns.hasFailed(index) else { return nil }
     let type = empty.type == .symbol ? .string : empty.type
     let (low, high) = (try Vector.empty(type), try Vector.empty(type))
     for part in parts {
       let (lows, highs) = (try Vector.empty(type), try Vector.empty(type))
-      if case .success(let file) = part.file, let column = column(index, of: files[file]) {
-        for group in files[file].footer.rowGroups[part.groups] {
-          try column.appendRange(of: group, in: files[file].footer, low: lows, high: highs)
+      if case .success(let file) = part.file, let column = columns.column(index, of: file) {
+        for group in footers[file].groups(of: part.rows) where group.rowCount > 0 {
+          try column.appendRange(of: group, in: footers[file], low: lows, high: highs)
         }
       }
       try low.append(try Self.extreme(of: lows, isGreatest: false))
@@ -288,17 +208,5 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
     guard ends.count > 1 else { return ends.cell(at: 0) }
     let order = try SortKernel.order(keys: [SortKey(ends)])
     return ends.cell(at: order[isGreatest ? order.count - 1 : 0])
-  }
-}
-
-extension ParquetColumn {
-  /// Whether both columns are read as the same type.
-  fileprivate func hasType(of other: ParquetColumn) -> Bool {
-    guard field.format == other.field.format, field.periodFrequency == other.field.periodFrequency,
-      type?.type == other.type?.type, type?.scale == other.type?.scale, type?.isArray == other.type?.isArray
-    else { return false }
-    let (left, right): (ArrowField, ArrowField) = (element, other.element)
-    return left.format == right.format && left.extensionName == right.extensionName
-      && left.milliseconds == right.milliseconds
   }
 }

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirQueries
 import WeirRuntime
@@ -10,6 +11,7 @@ final class PartitionedObjects: HeapObject, UnopenedFiles {
     let shape: TableSnapshot
     let paths: [String]
 
+    var union: FileUnion { FileUnion() }
     func rowCount(of part: Int) -> Int { 0 }
     func read(_ columns: [Int], of part: Int) -> [Vector] { columns.map { shape.columns[$0] } }
     func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }

@@ -106,9 +106,13 @@ struct IPCFile {
     return total
   }
 
-  /// - Parameter names: of the columns to read, which come in the order of the file; nil for all.
+  /// - Parameters:
+  ///   - names: of the columns to read, which come in the order of the file; nil for all.
+  ///   - adjust: may change the way in which each of them is read.
   /// - Throws: `.name`, `.type` and `.range` with the name of a column; `.value` for damage; `.memory`.
-  func read(columns names: [String]?, times: ArrowTimes, on host: Host) throws -> Cell {
+  func read(
+    columns names: [String]?, times: ArrowTimes, on host: Host, adjust: (inout ArrowField) -> Void = { _ in }
+  ) throws -> Cell {
     if let missing = names?.first(where: { name in !fields.contains { $0.field.name == name } }) {
       throw KernelError(.name, "there is no column `\(missing)`")
     }
@@ -118,6 +122,7 @@ struct IPCFile {
     root.children = chosen.map(\.field)
     root.pandasText = names == nil ? pandasText : nil
     times.apply(to: &root, column: "")
+    for index in root.children.indices { adjust(&root.children[index]) }
     // The reader refuses types whose buffers are not checked.
     let reader = try ArrowReader(root, on: host, noteLoss: times.noteLoss)
     let indexed = (chosen + chosen.flatMap(\.children)).filter { $0.dictionaryID != nil }

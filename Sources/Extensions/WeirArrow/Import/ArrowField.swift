@@ -27,12 +27,50 @@ struct ArrowField {
   var dictionary: [ArrowField] = []
 
   var milliseconds = Milliseconds.ifNeeded
+  /// Whether numbers are read as `widerType`.
+  var isWidened: Bool = false
 
   /// Deeper types are refused without being read.
   private static let levelsMax = 32
 
   /// The zone of a timestamp; nil for one without, and for other types.
   var zone: String? { format.hasPrefix("ts") && format.count > 4 ? String(format.dropFirst(4)) : nil }
+
+  /// The type that holds all values of this format, if the usual one does not: its least value stands for null, and
+  /// NANOTIMESTAMP has only five centuries.
+  var widerType: ElementType? {
+    switch format {
+    case "c": .short
+    case "s": .int
+    case "i": .long
+    case "l", "L": periodFrequency == nil ? .decimal128 : nil
+    case "f": .double
+    default: format.hasPrefix("ts") ? .timestamp : nil
+    }
+  }
+
+  /// The field of the values, also within lists and dictionaries.
+  var values: ArrowField {
+    get { isList ? children[0].values : dictionary.first ?? self }
+    set {
+      if isList {
+        children[0].values = newValue
+      } else if dictionary.isEmpty {
+        self = newValue
+      } else {
+        dictionary[0] = newValue
+      }
+    }
+  }
+
+  var isList: Bool { children.count == 1 && format != "+s" }
+
+  /// Reads the values as `widerType`.
+  /// - Parameter digits: for timestamps that are finer than milliseconds.
+  mutating func widen(digits: Milliseconds) {
+    isWidened = true
+    if milliseconds == .ifNeeded, widerType == .timestamp { milliseconds = digits }
+  }
 
   init(name: String, format: String) { (self.name, self.format) = (name, format) }
 

@@ -10,6 +10,8 @@ enum ArrowLayout {
   /// Unsigned integers of so many bytes.
   case unsigned(Int)
   case half, float, double
+  /// Numbers that become `ArrowField.widerType`.
+  case widened(isUnsigned: Bool)
   /// 64-bit counts of a unit of time. They are shifted into `zone`, multiplied by `factor` and divided by `divisor`.
   case time(unitsPerSecond: Int64, zone: ArrowZone?, factor: Int64, divisor: Int64)
   /// 64-bit counts of months since January 1970.
@@ -23,6 +25,9 @@ enum ArrowLayout {
   static func of(_ field: ArrowField, on disk: any Disk) throws -> (layout: ArrowLayout, type: ElementType, scale: Int)
   {
     if let frequency = field.periodFrequency, field.format == "l" { return try periods(frequency) }
+    if field.isWidened, let type = field.widerType, type != .timestamp {
+      return (.widened(isUnsigned: field.format == "L"), type, 0)
+    }
     let parts = field.format.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let parameter = parts.count > 1 ? String(parts[1]) : ""
     if parts[0] == "d" { return try decimal(parameter) }

@@ -84,6 +84,7 @@ struct ArrowValueReader {
     case .half: try transfer.convert(null: Float.null) { (bits: UInt16) in (ArrowValueReader.float(half: bits), true) }
     case .float: try transfer.convert(null: Float.null) { (x: Float) in (x == x ? x : .null, x != .null) }
     case .double: try transfer.convert(null: Double.null) { (x: Double) in (x == x ? x : .null, x != .null) }
+    case .widened(let isUnsigned): try widened(transfer, isUnsigned: isUnsigned)
     case .time(let unitsPerSecond, let zone, let factor, let divisor):
       try times(transfer, unitsPerSecond, zone, factor, divisor)
     case .months:
@@ -105,6 +106,19 @@ struct ArrowValueReader {
     }
   }
 
+  private func widened(_ transfer: ArrowTransfer, isUnsigned: Bool) throws {
+    switch type {
+    case .short: try transfer.convert(null: Int16.min) { (number: Int8) in (Int16(number), true) }
+    case .int: try transfer.convert(null: Int32.min) { (number: Int16) in (Int32(number), true) }
+    case .long: try transfer.convert(null: Int64.min) { (number: Int32) in (Int64(number), true) }
+    case .double: try transfer.convert(null: Double.null) { (x: Float) in (x == x ? Double(x) : .null, true) }
+    default:
+      try transfer.convert(null: type.nullWide) { (number: Int64) in
+        (Wide(isUnsigned ? Int128(UInt64(bitPattern: number)) : Int128(number)), true)
+      }
+    }
+  }
+
   private func times(
     _ transfer: ArrowTransfer, _ unitsPerSecond: Int64, _ zone: ArrowZone?, _ factor: Int64, _ divisor: Int64
   ) throws {
@@ -122,7 +136,7 @@ struct ArrowValueReader {
       return try transfer.convert(null: Int64.min) { (time: Int64) in
         let (value, fits) = local(time)
         // The end of the year 9999 is often written with all digits.
-        let mayBeCut = !isExact || value.multipliedReportingOverflow(by: 1000).overflow
+        let mayBeCut = !isExact || divisor == 1000 && value.multipliedReportingOverflow(by: 1000).overflow
         return (TemporalConversion.floorDivide(value, divisor), fits && (mayBeCut || value % divisor == 0))
       }
     }
@@ -220,9 +234,10 @@ private struct ArrowTransfer {
     let reason =
       switch type {
       case .nanotimestamp: "is outside the years 1677 to 2262 of NANOTIMESTAMP; convert the column to milliseconds"
-      case .timestamp where (value as? Int64)?.magnitude ?? .max < 1 << 54:
+      case .timestamp where (value as? Int64)?.magnitude ?? .max < 1 << 62:
         "has microseconds, but other values lie beyond the years 1677 to 2262; convert the column to milliseconds"
       case .datetime: "is outside the years 1901 to 2038 of DATETIME; convert the column to milliseconds"
+      case .double: "is the null of DOUBLE"
       case _ where type.isNumeric && number.first == "-": "is not above the null of \(type.name); use a wider type"
       default: "is out of the range of \(type.name)"
       }

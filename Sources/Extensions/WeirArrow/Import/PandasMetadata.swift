@@ -27,19 +27,26 @@ struct PandasMetadata {
   static let key = "pandas"
   static let periodExtension = "pandas.period"
 
+  /// An unnamed index with other integers likely holds data, such as dates of eight digits or Unix times.
+  static let rowNumbers: Range<Int64> = 0..<19_000_000
+
   private let document: JSONValue?
 
   /// Damaged metadata counts as none, since the columns can be read without it.
   init(_ text: String?) { document = text.flatMap { try? JSONParser.document($0) } }
 
   /// The named range index; nil if there is none, or a column has its name.
-  /// - Parameter rowCount: nil if unknown. pyarrow keeps the metadata of a table that it filters, so it may be stale.
-  func rangeIndex(besides names: [String], rowCount: Int?) -> RangeIndex? {
+  /// - Parameters:
+  ///   - rowCount: nil if unknown. pyarrow keeps the metadata of a table that it filters, so it may be stale.
+  ///   - unnamed: the name for an index without one, if it does not only number rows.
+  func rangeIndex(besides names: [String], rowCount: Int?, unnamed: String? = nil) -> RangeIndex? {
     guard let index = document?.member("index_columns")?.elements?.first, index.member("kind")?.text == "range",
-      let name = index.member("name").flatMap({ $0.text ?? $0.number }), !names.contains(name)
+      case let own = index.member("name").flatMap({ $0.text ?? $0.number }), let name = own ?? unnamed,
+      !names.contains(name)
     else { return nil }
     let numbers = ["start", "stop", "step"].compactMap { index.member($0)?.number.flatMap { Int64($0) } }
     guard numbers.count == 3, numbers[0] != .min, numbers[2] != 0 else { return nil }
+    guard own != nil || !Self.rowNumbers.contains(numbers[0]) else { return nil }
     let step = Int128(numbers[2])
     let count = max(0, (Int128(numbers[1]) - Int128(numbers[0]) + step - step.signum()) / step)
     guard count <= Int128(Table.rowsMax), Int(count) == rowCount ?? Int(count) else { return nil }
@@ -54,6 +61,19 @@ struct PandasMetadata {
         let name = column.member("field_name")?.text
       else { continue }
       found[name] = found[name] ?? String(type.dropFirst("period[".count).dropLast())
+    }
+    return found
+  }
+
+  /// The zone of each column of timestamps that has one, and an empty string for each column of durations, by name.
+  /// fastparquet states these facts nowhere else. pyarrow has `ARROW:schema` for them.
+  var timeColumns: [String: String] {
+    guard document?.member("creator")?.member("library")?.text != "pyarrow" else { return [:] }
+    var found: [String: String] = [:]
+    for column in document?.member("columns")?.elements ?? [] {
+      guard let name = column.member("field_name")?.text ?? column.member("name")?.text else { continue }
+      let isDuration: Bool = column.member("numpy_type")?.text?.hasPrefix("timedelta64") == true
+      found[name] = isDuration ? "" : column.member("metadata")?.member("timezone")?.text
     }
     return found
   }

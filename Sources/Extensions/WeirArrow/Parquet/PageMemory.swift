@@ -1,4 +1,5 @@
 import CKernels
+import WeirHost
 import WeirTables
 
 /// Memory that the decoder reuses from page to page. It comes from the checked pool, and is followed by the padding
@@ -32,8 +33,20 @@ final class PageMemory {
 /// A page of a Parquet file contradicts itself or the footer.
 struct PageDamage: Error {
   let reason: String
+  private(set) var isWrongChecksum: Bool = false
+
+  static let wrongChecksum: PageDamage = {
+    var damage: PageDamage = PageDamage("a page has a wrong checksum")
+    damage.isWrongChecksum = true
+    return damage
+  }()
 
   init(_ reason: String) { self.reason = reason }
+
+  func error(in path: String) -> KernelError {
+    let hint: String = "the setting `verifyParquetChecksums=false` reads such pages, whose values may be wrong"
+    return KernelError.damagedParquet(path, reason).hinting(isWrongChecksum ? hint : nil)
+  }
 }
 
 /// The unread bytes of a page, which lie in a `PageMemory`.

@@ -21,13 +21,38 @@ extension ParquetColumn {
     return footer.rowGroups.contains { Self.integer(footer.statistic(statistics($0)?.greatest)) == nil }
   }
 
+  /// Whether the column has a value that is not null; nil if the footer does not tell.
+  func hasValues(in footer: ParquetFooter) -> Bool? {
+    guard footer.rowCount > 0, decodedLeaf?.annotation != .null else { return false }
+    guard let leaf = leaf ?? decodedLeaf else { return true }
+    var isKnown: Bool = true
+    for group in footer.rowGroups where group.rowCount > 0 {
+      guard let chunk = group.columns.dropFirst(leaf.leaf).first, chunk.nullCount != chunk.valueCount else { continue }
+      if chunk.greatest != nil { return true }
+      isKnown = false
+    }
+    return isKnown ? false : nil
+  }
+
+  /// Whether the statistics show only integers that may be the numbers of rows.
+  func numbersRows(in footer: ParquetFooter) -> Bool {
+    guard isStored, field.format.count == 1, "cCsSiIlL".contains(field.format) else { return false }
+    return footer.rowGroups.compactMap(statistics).allSatisfy { chunk in
+      [chunk.least, chunk.greatest].allSatisfy {
+        PandasMetadata.rowNumbers.contains(Self.integer(footer.statistic($0)) ?? 0)
+      }
+    }
+  }
+
   /// Appends a value at or below all values of a row group, and one at or above them; null where that is unknown.
   /// - Parameters:
   ///   - low: has the type in which the column is read, as `high` has.
   func appendRange(of group: ParquetFooter.RowGroup, in footer: ParquetFooter, low: Vector, high: Vector) throws {
-    let statistics = statistics(group)
+    // Without a column order, the bounds of strings are undefined. All writers agree on those of signed numbers.
+    let isOrdered: Bool = field.format != "u" || leaf.map { footer.hasTypeOrder($0.leaf) } == true
+    let statistics = isOrdered ? statistics(group) : nil
     // Null is the smallest value. NaN is null too, and the statistics do not count it.
-    let hasLeast = statistics?.mayHaveNulls == false && field.format != "g"
+    let hasLeast = statistics?.nullCount == 0 && field.format != "g"
     try low.append(try end(footer.statistic(hasLeast ? statistics?.least : nil), isHigh: false, as: low.type))
     try high.append(try end(footer.statistic(statistics?.greatest), isHigh: true, as: high.type))
   }

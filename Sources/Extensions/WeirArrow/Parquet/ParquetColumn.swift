@@ -4,8 +4,8 @@ import WeirRuntime
 import WeirTables
 
 /// A column of a Parquet file, and how it is read. Each field of a struct is a column.
-struct ParquetColumn: Sendable {
-  typealias ColumnType = (type: ElementType, scale: Int, isArray: Bool)
+struct ParquetColumn: DeclaredColumn {
+  static let loaderName: String = "parquet::loadParquet"
 
   var name: String
   /// The index of the column of the file that this is, or is a field of.
@@ -21,12 +21,13 @@ struct ParquetColumn: Sendable {
   var obstacle: String?
   /// The error of loading DuckDB's library, if that was asked for the type in vain. `field` is a guess then.
   var libraryFailure: KernelError?
-  /// The type to convert the column to; nil to keep that of `field`.
   var type: ColumnType?
   /// A range index of pandas, which only the file's metadata describes.
   var rangeIndex: PandasMetadata.RangeIndex?
+  var notice: String?
 
   var isStored: Bool { rangeIndex == nil }
+  var hasNullType: Bool { leaf?.annotation == .null }
 
   /// The field of the values, also within lists.
   var element: ArrowField {
@@ -34,12 +35,16 @@ struct ParquetColumn: Sendable {
     set { if isList { field.children[0] = newValue } else { field = newValue } }
   }
 
-  private var isList: Bool { field.format != "+s" && field.children.count == 1 }
+  private var isList: Bool { field.isList }
 
   /// The columns of a file.
-  /// - Parameter duckDBFields: returns the types that DuckDB gives the children of the schema's root. It is called only
-  ///   if DuckDB has to read one of them.
-  static func all(of footer: ParquetFooter, duckDBFields: () throws -> [ArrowField]) throws -> [ParquetColumn] {
+  /// - Parameters:
+  ///   - zoneDisk: has the time zones.
+  ///   - duckDBFields: returns the types that DuckDB gives the children of the schema's root. It is called only if
+  ///     DuckDB has to read one of them.
+  static func all(
+    of footer: ParquetFooter, zoneDisk: any Disk, duckDBFields: () throws -> [ArrowField]
+  ) throws -> [ParquetColumn] {
     // A file can be read without the metadata of Arrow.
     let message = footer.metadata[StoredArrowField.key].flatMap { text in
       try? Array(text.utf8).withUnsafeBufferPointer(Base64.decoded)
@@ -49,6 +54,7 @@ struct ParquetColumn: Sendable {
     let ownTypes = stored != nil ? [] : footer.metadata[ParquetWriter.typesKey]?.split(separator: ",") ?? []
     let pandas = PandasMetadata(footer.metadata[PandasMetadata.key])
     let periods: [String: String] = pandas.periodFrequencies
+    let times: [String: String] = stored == nil ? pandas.timeColumns : [:]
     let count: Int = footer.nodes.count
     var (columns, hasStructs): ([ParquetColumn], Bool) = ([], false)
     var foreignFields: [ArrowField]?
@@ -68,12 +74,14 @@ struct ParquetColumn: Sendable {
       hasStructs = hasStructs || column.field.format == "+s"
       let first: Int = columns.count
       column.flatten(node, stored?.count == count ? stored?[index] : nil, into: &columns)
+      if !times.isEmpty, let zone = times[node.name] { columns[first].restoreTimes(zone: zone, on: zoneDisk) }
       if ownTypes.count == count, columns.count == first + 1 {
         columns[first].type = TypeDesignator.read(named: String(ownTypes[index]))
       }
     }
     if hasStructs { rename(&columns, footer) }
-    guard let index = pandas.rangeIndex(besides: columns.map { $0.name }, rowCount: footer.rowCount) else {
+    let names: [String] = columns.map { $0.name }
+    guard let index = pandas.rangeIndex(besides: names, rowCount: footer.rowCount, unnamed: "__index_level_0__") else {
       return columns
     }
     let field = ArrowField(name: index.name, format: "l")
@@ -130,7 +138,28 @@ struct ParquetColumn: Sendable {
       type = (.symbol, 0, false)
     } else if node.annotation == .decimal, node.precision > DecimalScale.max(.decimal128) {
       element.format = "d:\(node.precision),\(node.scale)"
+    } else if format == "z", stored?.isInt128 == true {
+      notice = "the column `\(name)` has integers of 128 bits, which are read as BLOBs of 16 bytes"
     }
+  }
+
+  /// Adds an entry of `PandasMetadata.timeColumns`. Times in an unknown zone stay in UTC.
+  private mutating func restoreTimes(zone: String, on disk: any Disk) {
+    guard let leaf else { return }
+    if zone.isEmpty {
+      if field.format == "ttu" { field.format = "tDu" }
+    } else if field.format.hasPrefix("ts"), leaf.isUTC || leaf.physical == .int96,
+      (try? ArrowZone(zone, on: disk)) != nil
+    {
+      field.format = field.format.prefix(4) + zone
+    }
+  }
+
+  /// The notice for an unnamed index of pandas that is not read; nil if it only numbers the rows.
+  func indexNotice(of path: String, _ footer: ParquetFooter) -> String? {
+    guard !numbersRows(in: footer) else { return nil }
+    return "the unnamed pandas index of '\(path)' is left out; to read it, name \"\(name)\" in `columnsToLoad` of "
+      + "`\(Self.loaderName)`"
   }
 
   /// Reads the values in another format. DuckDB converts them by `value`, and `ParquetVectorBuilder` by the format.
@@ -150,35 +179,12 @@ struct ParquetColumn: Sendable {
       element.milliseconds = .cut
     } else if ["c", "s", "i"].contains(format), wanted.type.category != .logical {
       convert(to: "l") { "\($0)::bigint" }
+    } else if format == "f", wanted.type == .double {
+      element.isWidened = true
     } else if ["l", "L"].contains(format), field.periodFrequency == nil {
       if wanted.type.isLiteral { convert(to: "u") { "\($0)::varchar" } }
       if wanted.type.category == .floating { convert(to: "g") { "\($0)::double" } }
       if wanted.type.isDecimal { convert(to: "d:38,0") { "\($0)::decimal(38, 0)" } }
     }
-  }
-
-  /// The column without rows.
-  /// - Throws: `.type` when Weir has no type for it.
-  func emptyVector(on disk: any Disk) throws -> Vector { try converted(ArrowColumnReader(field, on: disk).vector) }
-
-  /// - Throws: `.range` for a value that the wanted type does not hold.
-  func converted(_ vector: Vector) throws -> Vector {
-    guard let (type, scale, isArray) = type else { return vector }
-    let lists = vector as? ArrayVector
-    guard isArray == (lists != nil) else {
-      throw KernelError.type("it is \(TypeDesignator.name(of: vector)), and lists need a type such as INT[]")
-    }
-    let source = lists?.values ?? vector
-    let result = try source.cast(to: type, scale: scale)
-    if source.type != type || source.scale != scale, !(source.type.isLiteral && type.isLiteral) {
-      let areIntegers = source.type.category == .integral && type.category == .integral
-      for row in 0..<source.count where !source.isNull(at: row) {
-        if result.isNull(at: row) || areIntegers && result.cell(at: row).rawInteger != source.cell(at: row).rawInteger {
-          throw KernelError.range("the value \(source.text(at: row)) in row \(row) is not a valid \(type.name)")
-        }
-      }
-      try Loss.check(.vector(source), as: type, scale: scale, in: "column `\(name)`")
-    }
-    return lists.map { ArrayVector(offsets: $0.offsets, values: result) } ?? result
   }
 }

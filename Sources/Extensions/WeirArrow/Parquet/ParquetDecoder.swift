@@ -5,8 +5,8 @@ import WeirTables
 /// Decodes one column of a Parquet file, page by page. It checks each size against the bytes that are there.
 ///
 /// ```swift
-/// let decoder = try ParquetDecoder(leaf, into: try ParquetVectorBuilder(column, leaf, on: disk), file, size: size)
-/// for group in footer.rowGroups { try decoder.append(group, rows: nil, firstRow: 0) }
+/// let decoder = try ParquetDecoder(leaf, into: builder, from: pages, footer.pageIndex)
+/// for group in footer.rowGroups { try decoder.append(0..<group.rowCount, of: group, at: nil, firstRow: 0) }
 /// let vector = try decoder.finish()
 /// ```
 ///
@@ -22,20 +22,17 @@ final class ParquetDecoder {
 
   private let leaf: ParquetNode
   private let builder: ParquetVectorBuilder
-  private let file: any OpenFile
-  private let fileSize: Int
+  private let pages: ParquetPages
+  private let index: PageIndex
   private var codec: ParquetCodec = .none
-  /// The offset in the file of the next header or page.
-  private var position: Int = 0
-  /// The bytes of the file that were read last, and their offset.
-  private var window: (bytes: PageBytes, offset: Int)?
   private var dictionary: (values: UnsafeRawPointer, count: Int)?
   /// The offsets of the lists so far, without the end of the last one.
   private var listStarts: [Int] = []
+  /// The wanted ones among these lists. Pages of lists are decoded whole.
+  private var wantedLists: (start: Int, count: Int) = (0, 0)
 
   private let pageValues: PageValues
   private let dictionaryValues: PageValues
-  private let windowMemory = PageMemory()
   private let pageMemory = PageMemory()
   private let dictionaryMemory = PageMemory()
   private let repetitionMemory = PageMemory()
@@ -43,111 +40,98 @@ final class ParquetDecoder {
   private let codeMemory = PageMemory()
   private let pickMemory = PageMemory()
 
-  /// The bytes that each read takes beyond those that are needed. They usually hold the next header.
-  private static let aheadBytes: Int = 1 << 12
-
-  init(_ leaf: ParquetNode, into builder: ParquetVectorBuilder, _ file: any OpenFile, size: Int) throws {
+  init(_ leaf: ParquetNode, into builder: ParquetVectorBuilder, from pages: ParquetPages, _ index: PageIndex) throws {
     guard let physical = leaf.physical else { throw PageDamage("a column has no type") }
     self.leaf = leaf
     self.builder = builder
-    self.file = file
-    fileSize = size
+    self.pages = pages
+    self.index = index
     pageValues = PageValues(physical, length: leaf.length)
     dictionaryValues = PageValues(physical, length: leaf.length)
   }
 
-  /// Appends the rows of a row group.
-  /// - Parameter rows: only these rows, counted from `firstRow`. They ascend strictly. Nil for all.
+  /// Appends some rows of a row group.
+  /// - Parameters:
+  ///   - range: counted from the start of the group. It continues the range of the previous call.
+  ///   - rows: only these rows of the range, where the group begins at `firstRow`. They ascend strictly. Nil for all.
   /// - Precondition: `rows` is nil for a column of lists.
-  func append(_ group: ParquetFooter.RowGroup, rows: UnsafeBufferPointer<Int>?, firstRow: Int) throws {
+  func append(
+    _ range: Range<Int>, of group: ParquetFooter.RowGroup, at rows: UnsafeBufferPointer<Int>?, firstRow: Int
+  ) throws {
     precondition(rows == nil || leaf.listLevel == nil, "some rows of a column of lists")
-    guard group.rowCount > 0, rows?.isEmpty != true else { return }
+    guard !range.isEmpty, rows?.isEmpty != true else { return }
     let chunk: ParquetFooter.Chunk = group.columns[leaf.leaf]
     codec = chunk.codec
-    position = chunk.start
-    dictionary = nil
-    let lastList: Int = listStarts.count + group.rowCount
+    var next: PageIndex.Mark = try seek(range.lowerBound, of: group)
+    var (last, nextRow): (PageIndex.Mark, Int) = (next, 0)
     let total: Int = leaf.listLevel == nil ? group.rowCount : chunk.valueCount
-    var (done, nextRow): (Int, Int) = (0, 0)
-    while done < total, nextRow != rows?.count {
+    // A list is complete when the next one begins.
+    let end: Int = range.upperBound + (leaf.listLevel == nil ? 0 : 1)
+    while next.valueCount < total, next.rowCount < end, nextRow != rows?.count {
+      last = next
       let header: ParquetPageHeader = try nextDataHeader()
-      guard header.count <= total - done else { throw PageDamage("a page has more values than its row group") }
-      let start: Int = firstRow + done
-      done += header.count
+      guard header.count <= total - next.valueCount else {
+        throw PageDamage("a page has more values than its row group")
+      }
+      let own: Range<Int> = next.rowCount..<next.rowCount + header.count
       if let listLevel = leaf.listLevel {
-        try appendLists(header, listLevel: listLevel, isFirst: done == header.count, lastList: lastList)
+        next.rowCount += try appendLists(header, at: next, from: range.lowerBound, of: group, listLevel: listLevel)
       } else if let rows {
         let first: Int = nextRow
-        while nextRow < rows.count, rows[nextRow] < firstRow + done { nextRow += 1 }
-        if nextRow > first { try appendRows(header, UnsafeBufferPointer(rebasing: rows[first..<nextRow]), start) }
-      } else {
-        try appendRows(header, nil, start)
+        while nextRow < rows.count, rows[nextRow] < firstRow + own.upperBound { nextRow += 1 }
+        let chosen = UnsafeBufferPointer(rebasing: rows[first..<nextRow])
+        if !chosen.isEmpty { try appendRows(header, chosen, count: chosen.count, shift: -(firstRow + own.lowerBound)) }
+      } else if case let wanted = own.clamped(to: range), !wanted.isEmpty {
+        try appendRows(header, nil, count: wanted.count, shift: wanted.lowerBound - own.lowerBound)
       }
-      position += header.storedSize
+      if leaf.listLevel == nil { next.rowCount = own.upperBound }
+      next.valueCount += header.count
+      pages.position += header.storedSize
+      next.offset = pages.position
     }
-    guard leaf.listLevel == nil || listStarts.count == lastList else { throw Self.otherRowCount }
+    guard next.valueCount < total || next.rowCount == group.rowCount else { throw Self.otherRowCount }
+    wantedLists.count += range.count
+    if range.upperBound < group.rowCount, last.valueCount > 0 { index.add(last, leaf: leaf.leaf, of: group) }
   }
 
   func finish() throws -> Vector {
     let values: Vector = try builder.finish()
     guard leaf.listLevel != nil else { return values }
     listStarts.append(values.count)
-    return ArrayVector(offsets: listStarts, values: values)
+    let lists: ArrayVector = ArrayVector(offsets: listStarts, values: values)
+    return lists.count == wantedLists.count ? lists : lists.slice(wantedLists.start, wantedLists.count)
   }
 
   private static var otherRowCount: any Error { PageDamage("a column has another number of rows than its row group") }
 
   // MARK: Pages
 
-  /// Returns at least `count` bytes from `position` on, which are valid until the next call.
-  private func bytes(_ count: Int) throws -> PageBytes {
-    guard position >= 0, position <= fileSize, count <= fileSize - position else {
-      throw PageDamage("a page lies outside of the file")
+  /// Moves to a page of the row group before which the row does not begin.
+  private func seek(_ row: Int, of group: ParquetFooter.RowGroup) throws -> PageIndex.Mark {
+    pages.position = group.columns[leaf.leaf].start
+    dictionary = nil
+    guard row > 0, Shortcut.pruning.isOn, let mark = index.mark(for: row, leaf: leaf.leaf, of: group) else {
+      return PageIndex.Mark(offset: pages.position)
     }
-    if let (known, offset) = window, position >= offset, position - offset + count <= known.count {
-      return PageBytes(known.start + (position - offset), count: known.count - (position - offset))
-    }
-    window = nil
-    let size: Int = min(count + Self.aheadBytes, fileSize - position)
-    let target: UnsafeMutableRawPointer = try windowMemory.reserve(size)
-    guard try file.read(into: UnsafeMutableRawBufferPointer(start: target, count: size), at: position) == size else {
-      throw PageDamage("the file has become shorter")
-    }
-    window = (PageBytes(target, count: size), position)
-    return PageBytes(target, count: size)
-  }
-
-  /// A header does not state its size, which statistics can make large.
-  private func nextHeader() throws -> ParquetPageHeader {
-    var wanted: Int = 1
-    while true {
-      let found: PageBytes = try bytes(wanted)
-      var reader = ThriftReader(found.buffer)
-      if let header = try? ParquetPageHeader(&reader) {
-        position += reader.position
-        return header
-      }
-      wanted = min(found.count * 8, fileSize - position, 1 << 24)
-      guard wanted > found.count else { throw PageDamage("the header of a page is invalid") }
-    }
+    _ = try nextDataHeader()
+    pages.position = mark.offset
+    return mark
   }
 
   /// Moves to the bytes of the next data page, and reads a dictionary on the way.
   private func nextDataHeader() throws -> ParquetPageHeader {
     while true {
-      try Interruption.check()
-      let header: ParquetPageHeader = try nextHeader()
-      if header.kind == .data || header.kind == .dataVersion2 { return header }
+      let header: ParquetPageHeader = try pages.nextHeader()
+      if header.hasData { return header }
       if header.kind == .dictionary {
         guard dictionary == nil else { throw PageDamage("a row group has two dictionaries for a column") }
-        var stored: PageBytes = try bytes(header.storedSize)
-        let plain: PageBytes = try expand(try stored.take(header.storedSize), to: header.plainSize, dictionaryMemory)
+        let plain: PageBytes = try expand(try pages.storedBytes(of: header), to: header.plainSize, dictionaryMemory)
         let isPlain: Bool = header.encoding == .plain || header.encoding == .plainDictionary
         let values: UnsafeRawPointer = try dictionaryValues.decode(plain, isPlain ? .plain : nil, count: header.count)
         dictionary = (values, header.count)
         try builder.beginDictionary(values, count: header.count)
       }
-      position += header.storedSize
+      pages.position += header.storedSize
     }
   }
 
@@ -163,8 +147,7 @@ final class ParquetDecoder {
   }
 
   private func page(_ header: ParquetPageHeader) throws -> Page {
-    var rest: PageBytes = try bytes(header.storedSize)
-    rest = try rest.take(header.storedSize)
+    var rest: PageBytes = try pages.storedBytes(of: header)
     var repetitions: PageBytes = try rest.take(header.repetitionSize)
     var definitions: PageBytes = try rest.take(header.definitionSize)
     if codec != .none, header.isCompressed {
@@ -198,28 +181,47 @@ final class ParquetDecoder {
 
   // MARK: Rows
 
-  /// - Parameter rows: the rows to append, where the page begins at `start`; nil for all.
-  private func appendRows(_ header: ParquetPageHeader, _ rows: UnsafeBufferPointer<Int>?, _ start: Int) throws {
+  /// Appends `count` rows of a page.
+  /// - Parameters:
+  ///   - rows: nil for the numbers from 0.
+  ///   - shift: turns these numbers into rows of the page.
+  private func appendRows(_ header: ParquetPageHeader, _ rows: UnsafeBufferPointer<Int>?, count: Int, shift: Int) throws
+  {
     let page: Page = try page(header)
     var valueCount: Int = header.count
     if let levels = page.definitions { valueCount = weir_number_levels(levels, header.count, Int32(leaf.level)) }
     let slots: UnsafeMutablePointer<Int32>? = valueCount < header.count ? page.definitions : nil
-    guard let rows else { return try append(page.values, header.encoding, valueCount, at: slots, count: header.count) }
-    let picks: UnsafeMutablePointer<Int32> = try pickMemory.integers(rows.count)
-    for index in 0..<rows.count {
-      let row: Int = rows[index] &- start
+    guard count < header.count else {
+      return try append(page.values, header.encoding, valueCount, at: slots, count: count)
+    }
+    let picks: UnsafeMutablePointer<Int32> = try pickMemory.integers(count)
+    for index in 0..<count {
+      let row: Int = (rows?[index] ?? index) &+ shift
       picks[index] = slots?[row] ?? Int32(truncatingIfNeeded: row)
     }
-    try append(page.values, header.encoding, valueCount, at: picks, count: rows.count)
+    try append(page.values, header.encoding, valueCount, at: picks, count: count)
   }
 
-  /// A null list gets one null element, and an empty list none.
-  private func appendLists(_ header: ParquetPageHeader, listLevel: Int, isFirst: Bool, lastList: Int) throws {
+  /// Appends the lists of a page, unless all of them come before `firstWanted`. A null list gets one null element, and
+  /// an empty list none.
+  /// - Returns: the number of lists that begin in the page.
+  private func appendLists(
+    _ header: ParquetPageHeader, at mark: PageIndex.Mark, from firstWanted: Int, of group: ParquetFooter.RowGroup,
+    listLevel: Int
+  ) throws -> Int {
     let page: Page = try page(header)
-    guard header.count > 0, let repetitions = page.repetitions else { return }
+    guard header.count > 0, let repetitions = page.repetitions else { return 0 }
     var rowCount: Int = header.count
     for index in 0..<header.count { rowCount &-= Int(repetitions[index]) }
-    guard !isFirst || repetitions[0] == 0, rowCount <= lastList - listStarts.count else { throw Self.otherRowCount }
+    guard mark.valueCount > 0 || repetitions[0] == 0, rowCount <= group.rowCount - mark.rowCount else {
+      throw Self.otherRowCount
+    }
+    guard mark.rowCount + rowCount > firstWanted else { return rowCount }
+    if firstWanted > 0, listStarts.isEmpty {
+      // The page may begin with the rest of a list.
+      listStarts = [0]
+      wantedLists.start = 1 + firstWanted - mark.rowCount
+    }
     if listStarts.count + rowCount >= listStarts.capacity {
       try BufferPool.checkRoom(rowNumbers: 2 * (listStarts.count + rowCount))
       listStarts.reserveCapacity(2 * (listStarts.count + rowCount))
@@ -243,6 +245,7 @@ final class ParquetDecoder {
     listStarts.append(contentsOf: UnsafeBufferPointer(start: repetitions, count: rows).lazy.map { before &+ Int($0) })
     let valueCount: Int = definitions.map { weir_number_levels($0, count, Int32(leaf.level)) } ?? count
     try append(page.values, header.encoding, valueCount, at: valueCount < count ? definitions : nil, count: count)
+    return rowCount
   }
 
   /// Appends `count` elements.

@@ -16,10 +16,15 @@ final class ParquetFooter: @unchecked Sendable {
     /// The positions of the extremes among the bytes of the footer; see `statistic`.
     var least: Range<Int>?
     var greatest: Range<Int>?
-    var mayHaveNulls: Bool = true
+    /// Negative if unknown.
+    var nullCount: Int = -1
+    /// The bytes of the pages before compression.
+    var plainSize: Int = 0
   }
 
   struct RowGroup: Sendable {
+    /// The number of rows before this group.
+    var firstRow: Int = 0
     var rowCount: Int = 0
     var columns: [Chunk] = []
   }
@@ -27,7 +32,13 @@ final class ParquetFooter: @unchecked Sendable {
   /// The children of the schema's root.
   private(set) var nodes: [ParquetNode] = []
   private(set) var rowGroups: [RowGroup] = []
+  /// The sum over the row groups.
   private(set) var rowCount: Int = 0
+  private var statedRowCount: Int = 0
+  private(set) var leafCount: Int = 0
+  /// For each leaf, whether its statistics follow the order of its type.
+  private var typeOrders: [Bool] = []
+  let pageIndex: PageIndex = PageIndex()
   private(set) var metadata: [String: String] = [:]
   /// The reasons why only DuckDB can read the pages of some leaves, by their indices.
   private(set) var obstacles: [Int: String] = [:]
@@ -59,6 +70,24 @@ final class ParquetFooter: @unchecked Sendable {
   /// An extreme of a chunk, in the plain encoding.
   func statistic(_ range: Range<Int>?) -> ArraySlice<UInt8>? { range.map { bytes[$0] } }
 
+  func hasTypeOrder(_ leaf: Int) -> Bool { leaf < typeOrders.count && typeOrders[leaf] }
+
+  /// The row groups that have some of these rows, and those without rows between them.
+  func groups(of rows: Range<Int>) -> ArraySlice<RowGroup> {
+    guard !rows.isEmpty else { return [] }
+    let first: Int = rowGroups.partitionPoint { $0.firstRow + $0.rowCount <= rows.lowerBound }
+    return rowGroups[first..<rowGroups.partitionPoint { $0.firstRow < rows.upperBound }]
+  }
+
+  /// The warning for a file whose total differs from the rows of its groups. Some writers leave the total at 0.
+  func rowCountWarning(of path: String) -> (text: String, hint: String)? {
+    guard statedRowCount != rowCount, statedRowCount != 0 else { return nil }
+    return (
+      "'\(path)' states \(statedRowCount) rows, but its row groups have \(rowCount), which are read",
+      "the file may be damaged; copy or write it again"
+    )
+  }
+
   /// Whether both files have the same columns, which are read in the same way.
   func hasColumns(of other: ParquetFooter) -> Bool {
     bytes[schema] == other.bytes[other.schema] && metadata == other.metadata && obstacles == other.obstacles
@@ -81,27 +110,40 @@ final class ParquetFooter: @unchecked Sendable {
 
   private func read(_ bytes: UnsafeRawBufferPointer) throws {
     var reader = ThriftReader(bytes)
-    var (field, leafCount): (Int, Int) = (0, 0)
+    var field: Int = 0
+    var missing = ThriftReader.RequiredFields(2, 3, 4)
     while try reader.next(&field) {
+      missing.remove(field)
       switch field {
       case 2:
         let start: Int = reader.position
         var remaining: Int = try reader.beginList()
         try BufferPool.checkRoom(rows: remaining, columns: 1, bytesEach: 160)
-        leafCount = 0
-        nodes = try ParquetNode(&reader, parent: nil, depth: 0, remaining: &remaining, leafCount: &leafCount).children
+        var leaves: Int = 0
+        nodes = try ParquetNode(&reader, parent: nil, depth: 0, remaining: &remaining, leafCount: &leaves).children
+        leafCount = leaves
         for _ in 0..<remaining { try reader.skip() }
         schema = start..<reader.position
+      case 3: statedRowCount = try reader.integer()
       case 4:
         let count: Int = try reader.beginList()
         try BufferPool.checkRoom(elements: count)
         for _ in 0..<count { try readRowGroup(&reader) }
       case 5: for _ in 0..<(try reader.beginList()) { try readMetadata(&reader) }
+      case 7: for _ in 0..<(try reader.beginList()) { typeOrders.append(try Self.readOrder(&reader)) }
       default: try reader.skip()
       }
     }
     let areComplete: Bool = nodes.isEmpty || rowGroups.allSatisfy { $0.rowCount == 0 || $0.columns.count >= leafCount }
-    guard leafCount > 0, areComplete else { throw ThriftReader.Invalid() }
+    try missing.check()
+    guard leafCount > 0, areComplete, rowCount > 0 || statedRowCount == 0 else { throw ThriftReader.Invalid() }
+  }
+
+  /// Whether a `ColumnOrder` is the order of the type.
+  private static func readOrder(_ reader: inout ThriftReader) throws(ThriftReader.Invalid) -> Bool {
+    var field: Int = try reader.beginStruct()
+    while try reader.next(&field) { try reader.skip() }
+    return field == 1
   }
 
   private func readMetadata(_ reader: inout ThriftReader) throws(ThriftReader.Invalid) {
@@ -109,8 +151,9 @@ final class ParquetFooter: @unchecked Sendable {
     var field: Int = try reader.beginStruct()
     while try reader.next(&field) {
       switch field {
-      case 1: key = try reader.string()
-      case 2: value = try reader.string()
+      // Some versions of fastparquet write other values too.
+      case 1 where reader.isBinary: key = try reader.string()
+      case 2 where reader.isBinary: value = try reader.string()
       default: try reader.skip()
       }
     }
@@ -118,9 +161,11 @@ final class ParquetFooter: @unchecked Sendable {
   }
 
   private func readRowGroup(_ reader: inout ThriftReader) throws {
-    var group = RowGroup()
+    var group = RowGroup(firstRow: rowCount)
+    var missing = ThriftReader.RequiredFields(1, 3)
     var field: Int = try reader.beginStruct()
     while try reader.next(&field) {
+      missing.remove(field)
       switch field {
       case 1:
         let count: Int = try reader.beginList()
@@ -131,6 +176,7 @@ final class ParquetFooter: @unchecked Sendable {
       default: try reader.skip()
       }
     }
+    try missing.check()
     guard (0...Table.rowsMax).contains(group.rowCount) else { throw ThriftReader.Invalid() }
     rowGroups.append(group)
     rowCount += group.rowCount
@@ -154,8 +200,10 @@ final class ParquetFooter: @unchecked Sendable {
   private func readPages(_ reader: inout ThriftReader, leaf: Int) throws(ThriftReader.Invalid) -> Chunk {
     var chunk = Chunk()
     var dictionaryStart: Int = 0
+    var missing = ThriftReader.RequiredFields(2, 4, 5, 9)
     var field: Int = try reader.beginStruct()
     while try reader.next(&field) {
+      missing.remove(field)
       switch field {
       case 2:
         for _ in 0..<(try reader.beginList()) {
@@ -171,12 +219,14 @@ final class ParquetFooter: @unchecked Sendable {
           obstacles[leaf] = "is compressed with \(codec?.name ?? "the codec \(number)")"
         }
       case 5: chunk.valueCount = try reader.integer()
+      case 6: chunk.plainSize = try reader.integer()
       case 9: chunk.start = try reader.integer()
       case 11: dictionaryStart = try reader.integer()
       case 12: try Self.readStatistics(&reader, into: &chunk)
       default: try reader.skip()
       }
     }
+    try missing.check()
     // Some writers put 0 for a missing dictionary.
     if dictionaryStart >= Self.magic.count { chunk.start = min(chunk.start, dictionaryStart) }
     return chunk
@@ -190,7 +240,7 @@ final class ParquetFooter: @unchecked Sendable {
     var field: Int = try reader.beginStruct()
     while try reader.next(&field) {
       switch field {
-      case 3: chunk.mayHaveNulls = try reader.integer() != 0
+      case 3: chunk.nullCount = try reader.integer()
       case 5: chunk.greatest = try reader.binary()
       case 6: chunk.least = try reader.binary()
       default: try reader.skip()

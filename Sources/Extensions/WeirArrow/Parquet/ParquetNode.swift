@@ -49,8 +49,10 @@ final class ParquetNode: @unchecked Sendable {
     remaining -= 1
     leaf = leafCount
     var (childCount, repetition): (Int, Int) = (0, 0)
+    var missing = ThriftReader.RequiredFields(4)
     var field: Int = try reader.beginStruct()
     while try reader.next(&field) {
+      missing.remove(field)
       switch field {
       case 1: physical = Physical(rawValue: try reader.integer())
       case 2: length = try reader.integer()
@@ -64,6 +66,7 @@ final class ParquetNode: @unchecked Sendable {
       default: try reader.skip()
       }
     }
+    try missing.check()
     if let parent {
       isRepeated = repetition == 2
       level = parent.level + (repetition == 0 ? 0 : 1)
@@ -108,8 +111,10 @@ final class ParquetNode: @unchecked Sendable {
     while try reader.next(&kind) {
       let own: Annotation = Self.logicalTypes.indices.contains(kind) ? Self.logicalTypes[kind] : .none
       if own != .none { annotation = own }
+      var missing = ThriftReader.RequiredFields(1, 2)
       var field: Int = try reader.beginStruct()
       while try reader.next(&field) {
+        missing.remove(field)
         switch (own, field) {
         case (.decimal, 1): scale = try reader.integer()
         case (.decimal, 2): precision = try reader.integer()
@@ -125,6 +130,7 @@ final class ParquetNode: @unchecked Sendable {
         default: try reader.skip()
         }
       }
+      if own == .decimal || own == .integer || own == .time || own == .timestamp { try missing.check() }
     }
   }
 

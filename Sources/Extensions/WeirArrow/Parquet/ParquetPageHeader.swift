@@ -18,6 +18,8 @@ struct ParquetPageHeader {
   private(set) var kind: Kind?
   private(set) var plainSize: Int = -1
   private(set) var storedSize: Int = -1
+  /// The CRC-32 of the stored bytes; nil if the writer has left it out.
+  private(set) var checksum: UInt32?
   /// The number of values and nulls.
   private(set) var count: Int = 0
   /// Nil for an unknown encoding.
@@ -30,19 +32,25 @@ struct ParquetPageHeader {
   private(set) var repetitionSize: Int = 0
   private(set) var isCompressed: Bool = true
 
+  var hasData: Bool { kind == .data || kind == .dataVersion2 }
+
   init(_ reader: inout ThriftReader) throws(ThriftReader.Invalid) {
     var (field, described): (Int, Kind?) = (0, nil)
+    var missing = ThriftReader.RequiredFields(1, 2, 3)
     while try reader.next(&field) {
+      missing.remove(field)
       switch field {
       case 1: kind = Kind(rawValue: try reader.integer())
       case 2: plainSize = try reader.integer()
       case 3: storedSize = try reader.integer()
+      case 4: checksum = UInt32(truncatingIfNeeded: try reader.integer())
       case 5...8:
         described = Kind(rawValue: field - 5)
         try readDetails(&reader, of: described)
       default: try reader.skip()
       }
     }
+    try missing.check()
     // A negative number has high bits too.
     guard (plainSize | storedSize | count | definitionSize | repetitionSize) >> 31 == 0,
       kind == nil || kind == .index || kind == described

@@ -6,7 +6,7 @@ import WeirTables
 /// Reads the columns of a Parquet file. The footer decides for each column whether Weir or DuckDB decodes it.
 ///
 /// ```swift
-/// let reader = try ParquetReader(path, on: disk, host, nil)
+/// let reader = try ParquetReader(path, on: disk, site, nil)
 /// let vectors = try reader.read(try reader.columns(), rows: 0..<reader.footer.rowCount)
 /// ```
 struct ParquetReader {
@@ -14,7 +14,8 @@ struct ParquetReader {
   let footer: ParquetFooter
   /// DuckDB reads this open file too, so it never sees a URL or a pattern, and the rules of the disk hold.
   private let file: any OpenFile
-  private let host: Host
+  private let site: Site
+  private var host: Host { site.host }
   private let observer: (any ImportObserver)?
 
   /// The name under which DuckDB numbers the rows of a file.
@@ -24,13 +25,13 @@ struct ParquetReader {
 
   /// - Parameters:
   ///   - disk: that of the session, with its rules.
-  ///   - host: that of the site, whose disk has the time zones.
+  ///   - site: has the settings, and the disk with the time zones.
   ///   - footer: the file's footer, if it has been read before.
   init(
-    _ path: String, on disk: any Disk, _ host: Host, _ observer: (any ImportObserver)?, footer: ParquetFooter? = nil
+    _ path: String, on disk: any Disk, _ site: Site, _ observer: (any ImportObserver)?, footer: ParquetFooter? = nil
   ) throws {
     self.path = path
-    self.host = host
+    self.site = site
     self.observer = observer
     file = try ParquetReader.open(path, on: disk)
     guard try footer == nil || footer?.fileSize == file.size() else { throw KernelError(.io, "'\(path)' has changed") }
@@ -46,7 +47,9 @@ struct ParquetReader {
     throw KernelError(.io, "there is no file '\(path)'", hint: hint)
   }
 
-  func columns() throws -> [ParquetColumn] { try ParquetColumn.all(of: footer, duckDBFields: duckDBFields) }
+  func columns() throws -> [ParquetColumn] {
+    try ParquetColumn.all(of: footer, zoneDisk: host.disk, duckDBFields: duckDBFields)
+  }
 
   /// The types that DuckDB gives the children of the schema's root.
   func duckDBFields() throws -> [ArrowField] {
@@ -58,7 +61,7 @@ struct ParquetReader {
   }
 
   /// - Parameters:
-  ///   - rows: the rows of some row groups.
+  ///   - rows: counted from the start of the file.
   ///   - positions: only these rows, counted from the first of `rows`. They ascend strictly. Nil for all.
   /// - Throws: `.io` for a damaged file; `.type`, `.range` and `.unsupported` with the name of a column.
   func read(_ chosen: [ParquetColumn], rows: Range<Int>, at positions: [Int]? = nil) throws -> [Vector] {
@@ -68,8 +71,13 @@ struct ParquetReader {
     let names: [String] = chosen.map { $0.name }
     // Many short columns are worth threads too.
     let vectors: [Vector] = try host.threads.forColumns(names, rows: rows.count * chosen.count) { index in
-      guard let place = foreign.firstIndex(of: index) else { return try decode(chosen[index], rows, positions) }
-      return try positions.map { try fetched[place].gather($0) } ?? fetched[place]
+      if let place = foreign.firstIndex(of: index) {
+        return try positions.map { try fetched[place].gather($0) } ?? fetched[place]
+      }
+      do { return try decode(chosen[index], rows, positions) } catch let error as KernelError where error.kind == .range
+      {
+        throw error.hinting(chosen[index].rangeHint)
+      }
     }
     return try chosen.indices.map { index in
       try KernelError.inColumn(names[index]) { try chosen[index].converted(vectors[index]) }
@@ -78,38 +86,44 @@ struct ParquetReader {
 
   // MARK: Weir's decoder
 
+  private var pages: ParquetPages {
+    ParquetPages(file, size: footer.fileSize, verifiesChecksums: site.settings.configuration.verifiesParquetChecksums)
+  }
+
   private func decode(_ column: ParquetColumn, _ rows: Range<Int>, _ positions: [Int]?) throws -> Vector {
     guard let leaf = column.decodedLeaf, positions == nil || leaf.listLevel == nil else {
-      let whole: Vector = try column.rangeIndex?.vector(rows: rows) ?? decode(column, rows, nil)
+      let needed: Range<Int> = positions.map { rows.prefix(($0.last ?? -1) + 1) } ?? rows
+      let whole: Vector = try column.rangeIndex?.vector(rows: needed) ?? decode(column, needed, nil)
       return try positions.map { try whole.gather($0) } ?? whole
     }
-    var (groups, end): ([(group: ParquetFooter.RowGroup, firstRow: Int)], Int) = ([], -rows.lowerBound)
-    for group in footer.rowGroups where end < rows.count && group.rowCount > 0 {
-      precondition(end >= 0 || end + group.rowCount <= 0, "rows that begin within a row group")
-      if end >= 0 { groups.append((group, end)) }
-      end += group.rowCount
+    // The ranges count from the start of their groups.
+    let groups: [(group: ParquetFooter.RowGroup, range: Range<Int>)] = footer.groups(of: rows).compactMap { group in
+      let own: Range<Int> = rows.lowerBound - group.firstRow..<rows.upperBound - group.firstRow
+      return group.rowCount > 0 ? (group, own.clamped(to: 0..<group.rowCount)) : nil
     }
     // The footer may lie about the values, so only their pages make a vector that is much larger than the file.
     let most: Int = max(1 << 20, 4 * footer.fileSize)
-    let stated: Int = groups.reduce(0) { min($0 + min(max($1.group.columns[leaf.leaf].valueCount, 0), most), most) }
-    let capacity: Int = positions?.count ?? stated
+    let stated: Int = groups.reduce(0) { sum, own in
+      let count: Int = own.range.count < own.group.rowCount ? own.range.count : own.group.columns[leaf.leaf].valueCount
+      return min(sum + min(max(count, 0), most), most)
+    }
     do {
-      let builder = try ParquetVectorBuilder(column, leaf, capacity: capacity, on: host.disk)
-      let decoder = try ParquetDecoder(leaf, into: builder, file, size: footer.fileSize)
+      let builder = try ParquetVectorBuilder(column, leaf, capacity: positions?.count ?? stated, on: host.disk)
+      let decoder = try ParquetDecoder(leaf, into: builder, from: pages, footer.pageIndex)
       try (positions ?? []).withUnsafeBufferPointer { all in
         var next: Int = 0
-        for (group, firstRow) in groups {
-          let first: Int = next
+        for (group, range) in groups {
+          let (first, firstRow): (Int, Int) = (next, group.firstRow - rows.lowerBound)
           while next < all.count, all[next] < firstRow + group.rowCount { next += 1 }
           let own: UnsafeBufferPointer<Int>? = positions == nil ? nil : UnsafeBufferPointer(rebasing: all[first..<next])
-          try decoder.append(group, rows: own, firstRow: firstRow)
+          try decoder.append(range, of: group, at: own, firstRow: firstRow)
         }
       }
       let vector: Vector = try decoder.finish()
       if builder.hasEmptyStrings, leaf.listLevel == nil { observer?.note(.emptyStrings) }
       return vector
     } catch let damage as PageDamage {
-      throw KernelError.damagedParquet(path, damage.reason)
+      throw damage.error(in: path)
     }
   }
 
@@ -120,6 +134,7 @@ struct ParquetReader {
       let subject: String = "the column `\(chosen[0].name)` of '\(path)' \(chosen[0].obstacle ?? "")"
       throw failure.prefixed("\(subject), so it ").hinting("or select only the other columns")
     }
+    try verifyPages(of: chosen, rows: rows)
     let items: String = chosen.map(\.expression).joined(separator: ", ")
     let range: String = "\(Self.rowNumberName) between \(rows.lowerBound) and \(rows.upperBound - 1)"
     let isWhole: Bool = rows.count == footer.rowCount
@@ -139,6 +154,19 @@ struct ParquetReader {
       throw KernelError.damagedParquet(path, "\(vectors[0].count) of \(rows.count) rows are there")
     }
     return vectors
+  }
+
+  /// DuckDB ignores checksums.
+  private func verifyPages(of chosen: [ParquetColumn], rows: Range<Int>) throws {
+    let pages: ParquetPages = pages
+    for top in Set(chosen.map(\.topIndex)) {
+      let (first, end): (Int, Int) = (footer.nodes[top].leaf, footer.nodes.dropFirst(top + 1).first?.leaf ?? .max)
+      for group in footer.groups(of: rows) {
+        for chunk in group.columns.prefix(end).dropFirst(first) {
+          do { try pages.verify(chunk) } catch let damage as PageDamage { throw damage.error(in: path) }
+        }
+      }
+    }
   }
 
   /// The error of loading DuckDB's library; nil if it is there.

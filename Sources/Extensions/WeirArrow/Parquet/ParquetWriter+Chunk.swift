@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 import WeirTables
 
@@ -147,6 +148,7 @@ extension ParquetWriter {
       header.add(1, int32: isDictionary ? 2 : 0)
       header.add(2, int32: plain.count)
       header.add(3, int32: body.count)
+      header.add(4, int32: Int(Int32(bitPattern: weir_crc32(body, body.count, 0))))
       header.add(isDictionary ? 7 : 5, struct: details)
       let head: [UInt8] = header.bytes
       pieces += [head, body]

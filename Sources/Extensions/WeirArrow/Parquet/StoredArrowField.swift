@@ -17,6 +17,8 @@ struct StoredArrowField {
   /// The fields of a struct, or the element of a list.
   var children: [StoredArrowField] { fields(member: 5) }
   var isDictionary: Bool { buffer.object(4, of: position) != nil }
+  /// Polars has such integers, which Arrow's format lacks.
+  var isInt128: Bool { type(ifKind: 2).flatMap { buffer.scalar(0, of: $0, width: 4) } == 128 }
   var zone: String? { type(ifKind: 10).flatMap { buffer.object(1, of: $0) }.flatMap(buffer.string) }
 
   /// `s`, `m`, `u` or `n` for a duration.

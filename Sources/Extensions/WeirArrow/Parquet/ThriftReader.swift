@@ -9,6 +9,18 @@
 struct ThriftReader {
   struct Invalid: Error {}
 
+  /// The required fields of a struct that have not occurred yet.
+  struct RequiredFields {
+    private var bits: Int
+
+    init(_ first: Int, _ second: Int = 0, _ third: Int = 0, _ fourth: Int = 0) {
+      bits = (1 << first | 1 << second | 1 << third | 1 << fourth) & ~1
+    }
+
+    mutating func remove(_ field: Int) { bits &= ~(1 << field) }
+    func check() throws(Invalid) { if bits != 0 { throw Invalid() } }
+  }
+
   private enum Kind: UInt8 {
     case stop, yes, no, byte, i16, i32, i64, double, binary, list, set, map, structure, uuid
   }
@@ -25,6 +37,7 @@ struct ThriftReader {
 
   /// The value of a field that is a BOOL. It has no bytes, so it need not be skipped.
   var isTrue: Bool { kind == .yes }
+  var isBinary: Bool { kind == .binary }
 
   @inline(never)
   mutating func integer() throws(Invalid) -> Int {
