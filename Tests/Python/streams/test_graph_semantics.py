@@ -14,6 +14,14 @@ def guarded(rows) { if (size(rows) == 0) return rows; if (any(rows.v < 0)) throw
 def largest(rows) { return select last(time) as time, max(v) as v from rows group by sym }
 def sorted(rows) { own = select * from rows; own.sortBy!(`v); return own }
 def padded(rows) { return table(rows.time as time, take(`A, size(rows)) as sym, rows.v as v) }
+def backwards(rows) { return rows[reverse(til(size(rows)))] }
+def twice(v) { return v * 2 }
+def logged(rows) { if (size(rows) > 1000) print(twice(max(rows.v))); return select time, sym, twice(v) as v from rows }
+def looped(rows) {
+  out = table(1:0, `time`sym`v, [TIMESTAMP, SYMBOL, LONG])
+  for (i in 0:size(rows)) out.append!(table(rows.time[i] as time, rows.sym[i] as sym, rows.v[i] as v))
+  return out
+}
 def tick() { orcaObj("seen").append!(table([1] as n)) }
 def look() { print(size(orcaObj("seen"))) }
 @state
@@ -34,13 +42,17 @@ UNREPEATABLE = [
     (".map(largest)" + STATE, "step 1, map, aggregates its batch before step 2, reactiveStateEngine"),
     (".map(rows -> select time, sym, deltas(v) as v from rows)" + STATE, "map, aggregates"),
     (".map(rows -> select top 1 * from rows)" + STATE, "map, aggregates"),
+    (".map(rows -> select time, sym, rowNo(v) as v from rows)" + STATE, "map, aggregates"),
+    (".map(rows -> select time, sym, add:A(v) as v from rows)" + STATE, "map, aggregates"),
+    (".map(rows -> select * from rows where not isDuplicated(sym))" + STATE, "map, aggregates"),
+    (".map(backwards)" + STATE, "map, reorders"),
     (JOINED + STATE, "map, reorders its batch before step 2"),
     ('.udfEngine(sorted).keyedBuffer("between", `time)' + STATE, "udfEngine, reorders its batch before step 3"),
     (".timerEngine(3600, tick)", "timerEngine, changes a shared variable"),
 ]
 REPEATABLE = [
     STATE,
-    ".map(timed).map(guarded).map(padded)" + STATE,
+    ".map(timed).map(guarded).map(padded).map(logged).map(looped)" + STATE,
     ".map(rows -> select time, sym, max(v, 0) * lot as v from lj(rows, lots, `sym))" + STATE,
     ".map(rows -> select time, sym, v from ej(rows, lots, `sym) where v > (exec min(lot) from lots))" + STATE,
     ".map(rows -> select time, sym, v as today from rows).reactiveStateEngine(<[time, cumsum(today) as v]>, `sym)",

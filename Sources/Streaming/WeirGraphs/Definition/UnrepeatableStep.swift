@@ -44,7 +44,7 @@ struct UnrepeatableStep {
       result.formUnion(survey.add(value.cell).intersection(.volatile))
     }
     if result.contains(.volatile) { return "reads the clock or draws random numbers" }
-    let isAggregated: Bool = !result.isDisjoint(with: [.aggregated, .counted])
+    let isAggregated: Bool = !result.isDisjoint(with: [.aggregated, .counted, .numbered])
     guard isAggregated || result.contains(.reordered) else { return nil }
     let hasVariables: Bool = steps.contains { $0.method.isVariable }
     func hasState(_ step: GraphStep) -> Bool {

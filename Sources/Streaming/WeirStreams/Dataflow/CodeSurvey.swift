@@ -11,7 +11,7 @@ import WeirTables
 /// It follows calls, fixed arguments and captured values, and notes for each variable where its value may come from.
 package final class CodeSurvey {
   /// The possible origins of a value. A constant, a fixed argument and a captured value have none.
-  package struct Traits: OptionSet {
+  package struct Traits: OptionSet, Hashable {
     package let rawValue: Int
 
     package init(rawValue: Int) { self.rawValue = rawValue }
@@ -28,9 +28,14 @@ package final class CodeSurvey {
     package static let counted: Traits = Traits(rawValue: 32)
     /// It depends on the clock or on random numbers.
     package static let volatile: Traits = Traits(rawValue: 64)
+    /// It has the row numbers of the batch, which are harmless as the range of a loop.
+    package static let numbered: Traits = Traits(rawValue: 128)
 
     /// The batch that a function gets.
     package static let rows: Traits = [.computed, .batch]
+
+    /// The traits of a range whose bounds have these.
+    var ofRange: Traits { contains(.counted) ? subtracting(.counted).union(.numbered) : self }
   }
 
   let session: SessionContext
@@ -44,21 +49,27 @@ package final class CodeSurvey {
   package private(set) var builtins: Set<String> = []
   /// Whether it changes a value in place.
   package var mutates: Bool = false
-  /// The names in the first keys of its sorts, in lower case.
+  /// The names in the first keys of its ascending sorts, in lower case.
   package var sortKeys: Set<String> = []
-  private var calls: [ObjectIdentifier: (function: ScriptFunction, arguments: [Traits], result: Traits)] = [:]
+  private var calls: [ObjectIdentifier: (function: ScriptFunction, results: [[Traits]: Traits])] = [:]
   /// The objects that were visited. Holding them keeps their addresses distinct.
   private var objects: [UInt64: EmbeddedValue] = [:]
 
   /// Larger collections hold data, and no names or engines.
   private static let membersMax: Int = 1000
+  /// The most combinations of arguments for which one function is visited.
+  private static let visitsMax: Int = 32
   /// These return the object that their argument stands for.
   private static let lookups: Set<String> = [
     "getStreamEngine", "getLeftStream", "getRightStream", "funcByName", "objByName",
   ]
   private static let joins: Set<String> = ["ej", "lj", "lsj", "fj", "cj", "aj", "wj", "pwj", "unionAll"]
-  static let sorts: Set<String> = ["sort", "sort!", "sortBy!", "isort", "isort!", "reverse", "sej", "unpivot"]
-  private static let groupings: Set<String> = ["groupby", "contextby", "pivot", "regroup", "distinct", "head", "tail"]
+  private static let sorts: Set<String> = ["sort", "sort!", "sortBy!", "isort", "isort!", "reverse", "sej", "unpivot"]
+  /// These combine rows, although their declarations do not say so.
+  private static let groupings: Set<String> = [
+    "groupby", "contextby", "segmentby", "pivot", "regroup", "distinct", "head", "tail", "rowNo", "rank", "denseRank",
+    "isDuplicated", "reduce", "eachPre", "eachPost", "rolling", "window", "twindow", "tmoving", "segment",
+  ]
   private static let counts: Set<String> = ["size", "count", "rows"]
   /// Besides the functions that begin with `rand`.
   private static let volatiles: Set<String> = ["now", "today", "norm", "shuffle", "shuffle!"]
@@ -155,15 +166,17 @@ package final class CodeSurvey {
     }
   }
 
-  /// Visits a function again only if its arguments have new traits, which ends a recursion.
+  /// Visits a function again only if its arguments have other traits, which ends a recursion.
   private func call(_ function: ScriptFunction, _ given: [Traits]) -> Traits {
     let key: ObjectIdentifier = ObjectIdentifier(function)
     let parameters: [Parameter] = function.definition.parameters
-    let arguments: [Traits] = parameters.indices.map { index in
-      (index < given.count ? given[index] : .computed).union(calls[key]?.arguments[index] ?? [])
+    let arguments: [Traits] = parameters.indices.map { $0 < given.count ? given[$0] : .computed }
+    if let known = calls[key]?.results[arguments] { return known }
+    let guess: Traits = arguments.reduce(.computed) { $0.union($1) }
+    if let results = calls[key]?.results, results.count >= Self.visitsMax {
+      return results.values.reduce(guess) { $0.union($1) }
     }
-    if let known = calls[key], known.arguments == arguments { return known.result }
-    calls[key] = (function, arguments, arguments.reduce(.computed) { $0.union($1) })
+    calls[key, default: (function, [:])].results[arguments] = guess
     var walker: SurveyWalker = SurveyWalker(self, code: function.code)
     for (name, value) in function.capturedValues() { walker.variables[name] = add(value.cell) }
     for (parameter, traits) in zip(parameters, arguments) { walker.variables[parameter.name.text] = traits }
@@ -171,7 +184,7 @@ package final class CodeSurvey {
     for parameter in parameters where parameter.isMutable {
       result.formUnion(walker.variables[parameter.name.text] ?? [])
     }
-    calls[key]?.result = result
+    calls[key]?.results[arguments] = result
     return result
   }
 
@@ -185,7 +198,8 @@ package final class CodeSurvey {
     var traits: Traits = arguments.reduce(.computed) { $0.union($1) }
     if Self.volatiles.contains(name) || name.hasPrefix("rand") && !name.hasPrefix("random") { traits.insert(.volatile) }
     guard builtin.rowArguments(of: arguments.count) == nil, name != "table" else { return traits }
-    traits.remove(.counted)
+    if name == "til" || name == "seq" { return traits.ofRange }
+    traits.subtract(name == "reverse" ? .counted : [.counted, .numbered])
     // `count(*)` names no column.
     guard traits.contains(.batch) || builtin.isAggregate && columns?.contains(.batch) == true else { return traits }
     if Self.counts.contains(name), columns == nil { return [.computed, .counted] }

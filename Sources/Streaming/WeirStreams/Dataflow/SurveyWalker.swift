@@ -45,7 +45,11 @@ struct SurveyWalker: TreeWalker {
 
   // MARK: Expressions
 
-  mutating func walk(_ function: inout FunctionDefinition) { seen.formUnion(result(of: function).union(.computed)) }
+  mutating func walk(_ function: inout FunctionDefinition) {
+    let outer: Traits? = columns.take()
+    seen.formUnion(result(of: function).union(.computed))
+    columns = outer
+  }
 
   mutating func walk(_ expression: inout Expression) throws {
     guard survey.hasRoom else { return }
@@ -63,8 +67,13 @@ struct SurveyWalker: TreeWalker {
       let outer: Traits = exchange(&seen, with: .computed)
       try mapChildren(of: &expression)
       switch expression.kind {
-      case .index: seen = seen.subtracting(.counted).union(.rearranged)
-      case .pair, .binary(.range, _, _): seen.remove(.counted)
+      case .index:
+        if seen.intersection([.batch, .rearranged]) == .batch {
+          if seen.contains(.counted) { seen.insert(.aggregated) }
+          if seen.contains(.numbered) { seen.insert(.reordered) }
+        }
+        seen = seen.subtracting([.counted, .numbered]).union(.rearranged)
+      case .pair, .binary(.range, _, _): seen = seen.ofRange
       case .over where columns?.contains(.batch) == true: seen.insert(.aggregated)
       default: break
       }
@@ -103,8 +112,14 @@ struct SurveyWalker: TreeWalker {
       while given.count <= index { given.append(.computed) }
       given[index] = traits(of: argument.value)
     }
+    if case .template(_, let template) = callee.kind, "POATGX".contains(template.kind.rawValue),
+      given.contains(where: { $0.contains(.batch) })
+    {
+      given.append(.aggregated)
+    }
     guard let known else { return given.reduce(traits(of: callee).union([.computed, .rearranged])) { $0.union($1) } }
-    if CodeSurvey.sorts.contains(known.name) { for argument in arguments { noteSortKey(argument.value) } }
+    // A further argument gives the direction.
+    if ["sortBy!": 2, "isort": 1][known.name] == arguments.count { noteSortKey(arguments.last?.value) }
     let result: Traits = survey.call(known, with: given, columns: columns)
     if known.changesArguments { change(arguments.first?.value, to: result) }
     return result
@@ -129,7 +144,7 @@ struct SurveyWalker: TreeWalker {
     rest.commonTables = []
     let outer: (Traits, Traits?) = (exchange(&seen, with: source), exchange(&columns, with: source))
     try mapChildren(of: &rest)
-    noteSortKey(query.order.first?.expression)
+    if let key = query.order.first, !key.isDescending { noteSortKey(key.expression) }
     let isGrouped: Bool = query.grouping.contains { $0.kind != .context }
     if !source.contains(.batch) {
       seen.insert(.rearranged)
@@ -183,7 +198,7 @@ struct SurveyWalker: TreeWalker {
     case .ifElse(let branches, _):
       for branch in branches { returned.formUnion(traits(of: branch.condition).intersection(.volatile)) }
     case .forIn(let names, let source, _):
-      let element: Traits = traits(of: source).union([.computed, .rearranged])
+      let element: Traits = traits(of: source).subtracting(.numbered).union([.computed, .rearranged])
       for name in names { variables[name.text] = element }
     case .insert(let insert): changed = insert.targets.first?.table
     case .update(let update): changed = update.table
