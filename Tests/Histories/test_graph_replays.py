@@ -26,6 +26,8 @@ REORDERINGS = [
     ".map(backwards)",
     ".udfEngine(inPlace)",
     ".map(rows -> select * from rows context by sym)",
+    ".map(rows -> select * from rows order by time desc)",
+    ".map(rows -> rows[isort(rows.time, false)])",
     ".map(rows -> select * from rows order by id % 3, id desc)",
     ".map(rows -> unionAll(rows[rows.id % 2 == 0], rows[rows.id % 2 == 1]))",
 ]

@@ -31,8 +31,8 @@ package final class OrderRepair {
     guard rows.rowCount > 1, !order.behind.isEmpty else { return try call(rows) }
     let times: [Int64] = inputTimes.flatMap { Self.times(at: $0, of: rows.columns) } ?? []
     let starts: [Int] = [0] + times.indices.dropFirst().filter { times[$0] < times[$0 - 1] }
-    guard starts.count > 1 else { return try sorted(try call(rows)) }
-    guard splitsRuns, starts.count <= max(Self.runsMax, rows.rowCount / Self.rowsPerRunMin) else {
+    guard splitsRuns, starts.count > 1 else { return try sorted(try call(rows)) }
+    guard starts.count <= max(Self.runsMax, rows.rowCount / Self.rowsPerRunMin) else {
       return try call(rows)
     }
     let results: EngineResults = EngineResults()
