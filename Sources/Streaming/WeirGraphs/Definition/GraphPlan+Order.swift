@@ -5,9 +5,14 @@ import WeirTables
 // The places where a graph restores the order of time.
 extension GraphPlan {
   /// The columns by which the rows for some consumers are ordered: those that a later engine names as its
-  /// `timeColumn`, or else the first one with times.
+  /// `timeColumn`, or else the first one with times. A date is combined with a column that has the time of day.
+  /// - Parameter takesEpochs: whether a named column may have integers, which a later step converts.
   /// - Returns: nil if no later engine has a time column, or the rows have no times.
-  func timeColumns(in shape: TableSnapshot, for consumers: [GraphDefinition.Consumer]) throws -> [Int]? {
+  func timeColumns(
+    in shape: TableSnapshot, for consumers: [GraphDefinition.Consumer], takesEpochs: Bool = true
+  ) throws
+    -> [Int]?
+  {
     var candidates: [[Int]] = []
     for next in edges.reached(from: consumers) {
       let step: GraphStep = definition.steps[next.index]
@@ -16,8 +21,16 @@ extension GraphPlan {
       if !names.isEmpty { candidates.append(names.compactMap { shape.columnIndex($0) }) }
     }
     guard !candidates.isEmpty else { return nil }
-    for column in shape.columns.indices { candidates.append([column]) }
-    return candidates.first { CopyMerger.areTimes($0, of: shape) }
+    let named: [Int]? = candidates.first { columns in
+      CopyMerger.areTimes(columns, of: shape) || takesEpochs && columns.map { shape.columns[$0].holdsEpochs } == [true]
+    }
+    let temporal: [Int] = shape.columns.indices.filter { CopyMerger.areTimes([$0], of: shape) }
+    guard named == nil, let first = temporal.first else { return named }
+    let days: [ElementType] = [.date, .month]
+    guard days.contains(shape.columns[first].type),
+      let finer = temporal.first(where: { !days.contains(shape.columns[$0].type) })
+    else { return [first] }
+    return CopyMerger.areTimes([first, finer], of: shape) ? [first, finer] : [finer]
   }
 
   /// Whether a step gets its rows in the order of their sources. A window or a join releases the rows of a quiet key

@@ -11,8 +11,9 @@ import WeirTables
 ///     try wiring.subscribe()
 ///
 /// An engine writes straight to the next one. A fork is a broadcast engine, `parallelize` a dispatch engine, and
-/// `sync` a `CopyMerger` if later steps need the order of time. So is a table that several steps write to. A `TableWriter` writes each replicated table and each
-/// table of a database, and the stream tables for whose rows no checkpoint waits.
+/// `sync` a `CopyMerger` if later steps need the order of time. A table that several steps write to then gets a merger
+/// too. A `TableWriter` writes each replicated table and each table of a database, and the stream tables for whose rows
+/// no checkpoint waits.
 final class GraphWiring {
   private let plan: GraphPlan
   private let run: GraphRun
@@ -403,7 +404,7 @@ final class GraphWiring {
       let key = receiver.cell.rowTarget.map({ ObjectIdentifier($0) })
     else { return nil }
     if let known = mergers[index]?[key] { return known }
-    guard let times = try plan.timeColumns(in: shape, for: [consumer]) else { return nil }
+    guard let times = try plan.timeColumns(in: shape, for: [consumer], takesEpochs: false) else { return nil }
     let merger: CopyMerger = try CopyMerger(
       .copies(width), columns: shape, times: times, to: try writer(for: receiver, of: consumer.index),
       named: name(of: steps[index]), in: session)

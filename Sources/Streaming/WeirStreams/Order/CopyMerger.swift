@@ -89,14 +89,14 @@ package final class CopyMerger: @unchecked Sendable {
   /// Nil unless a `TableWriter` gets the rows.
   package var writer: TableWriter? { lane.target.cell.rowTarget as? TableWriter }
 
-  /// - Parameter times: one column of times, or one of dates and one of times of day.
+  /// - Parameter times: one column of times or integers, or one of dates and one of times of day.
   /// - Throws: `.type` for other columns; `.io` when no thread can be started.
   package init(
     _ inputs: Inputs, columns shape: TableSnapshot, times: [Int], to receiver: EmbeddedValue, named name: String,
     in session: SessionContext
   ) throws {
     self.shape = shape
-    self.times = try WindowTimes(times, of: shape)
+    self.times = try WindowTimes(ordering: times, of: shape)
     hub = try StreamHub.of(session)
     let targets: DataflowTargets = DataflowTargets(of: receiver.cell, in: session)
     receiverID = targets.ids(in: session).first ?? ""

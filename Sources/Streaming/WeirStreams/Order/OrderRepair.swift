@@ -58,7 +58,7 @@ package final class OrderRepair {
     guard places.allSatisfy(columns.indices.contains) else { return nil }
     let rows: TableSnapshot = TableSnapshot(
       differentNames: places.map { "c\($0)" }, columns: places.map { columns[$0] })
-    guard let reader = try? WindowTimes(Array(places.indices), of: rows) else { return nil }
+    guard let reader = try? WindowTimes(ordering: Array(places.indices), of: rows) else { return nil }
     var times: [Int64] = Array(repeating: 0, count: rows.rowCount)
     reader.read(rows, into: &times)
     return times

@@ -33,6 +33,15 @@ struct WindowTimes {
     }
   }
 
+  /// Also takes a column of integers, which a later step converts to times.
+  init(ordering columns: [Int], of shape: TableSnapshot) throws {
+    var own: TableSnapshot = shape
+    if columns.count == 1, shape.columns[columns[0]].holdsEpochs {
+      own.columns[columns[0]] = try Vector.empty(shape.columns[columns[0]].type == .long ? .timestamp : .datetime)
+    }
+    try self.init(columns, of: own)
+  }
+
   private static let momentTypes: [ElementType: ElementType] = [
     .time: .timestamp, .second: .datetime, .nanotime: .nanotimestamp,
   ]
@@ -86,4 +95,9 @@ struct WindowTimes {
     }
     return column
   }
+}
+
+extension Vector {
+  /// Whether its elements may be the numbers of times.
+  package var holdsEpochs: Bool { (type == .long || type == .int) && storage != .array }
 }
