@@ -48,6 +48,8 @@ final class PersistenceWorker: @unchecked Sendable {
     var failure: KernelError?
     /// Whether the scheduler has asked for an attempt.
     var isDue = false
+    /// Whether the thread is writing the first blocks.
+    var isWriting = false
     /// Whether the last write has failed.
     var isRefused = false
   }
@@ -182,7 +184,7 @@ final class PersistenceWorker: @unchecked Sendable {
       isAwaited = true
       monitor.wakeAll()
       while let place = place(of: queue), !entries[place].blocks.isEmpty,
-        entries[place].failure == nil || retries.outlastsOutages.load(ordering: .relaxed)
+        entries[place].failure == nil || entries[place].isWriting || retries.outlastsOutages.load(ordering: .relaxed)
       {
         monitor.wait()
       }
@@ -220,7 +222,7 @@ final class PersistenceWorker: @unchecked Sendable {
       while !entries.isEmpty {
         if let place = entries.firstIndex(where: { !$0.blocks.isEmpty && ($0.failure == nil || $0.isDue) }) {
           var entry = entries.remove(at: place)
-          entry.isDue = false
+          entry.isWriting = true
           entries.append(entry)
           isAwaited = false
           return (entry.queue, PersistenceWorker.together(entry.blocks.waiting))
@@ -255,6 +257,9 @@ final class PersistenceWorker: @unchecked Sendable {
       if failure == nil { _ = entries[place].blocks.take(blocks.count) }
       entries[place].origins.remove(before: entries[place].blocks.waiting.first?.offsets.lowerBound ?? .max)
       entries[place].failure = failure
+      entries[place].isWriting = false
+      // Otherwise a slow write would be repeated without a pause.
+      entries[place].isDue = false
       monitor.wakeAll()
       return exchange(&entries[place].isRefused, with: failure != nil)
     }
