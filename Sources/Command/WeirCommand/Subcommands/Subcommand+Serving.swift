@@ -130,6 +130,8 @@ extension CommandLineTool {
     let server = WorkspaceServer(engine.session.site, resources, moduleDirectories: modules, nodePorts: nodePorts)
     let isEnding = EndRequest()
     server.console = .builtIn(version: version)
+    // The reserve is made when the home is open, which may be in the start script.
+    engine.session.site.databases.home.reserve.require()
     // The default home is opened at its first use, so that servers which store nothing can run side by side.
     if request.settings.home ?? HomeDirectory.named != nil {
       _ = try engine.session.site.databases.home.open()

@@ -65,7 +65,8 @@ package struct SiteSettings: Sendable {
     return .shared(
       DatabaseHome(
         directory, on: databaseDisk ?? disk, isReadOnly: isReadOnly, newValues: configuration.newValues,
-        threads: threads, entropy: host?.entropy ?? SystemEntropy(), call: PartitionCalls.values))
+        threads: threads, entropy: host?.entropy ?? SystemEntropy(), reserve: commonDatabases?.home.reserve,
+        call: PartitionCalls.values))
   }
 }
 

@@ -32,10 +32,12 @@ package final class DatabaseHome: Sendable {
     var lock: (any FileLock)?
   }
 
-  /// - Parameter call: runs the functions by which tables tell their partitions.
+  /// - Parameters:
+  ///   - reserve: the reserve of an enclosing data directory; nil for a directory with its own.
+  ///   - call: runs the functions by which tables tell their partitions.
   package init(
     _ directory: String, on disk: any Disk, isReadOnly: Bool = false, newValues: NewValuePolicy = .add,
-    threads: any Threads = SerialThreads(), entropy: any Entropy = SystemEntropy(),
+    threads: any Threads = SerialThreads(), entropy: any Entropy = SystemEntropy(), reserve: DiskReserve? = nil,
     call: @escaping PartitionFunction.Caller = { function, _ in
       throw KernelError.unsupported("nothing here runs the partition function `\(function.call)`")
     }
@@ -45,7 +47,7 @@ package final class DatabaseHome: Sendable {
     self.threads = threads
     self.entropy = entropy
     backupLock = BackupLock(locks)
-    reserve = DiskReserve(in: directory)
+    self.reserve = reserve ?? DiskReserve(in: directory)
   }
 
   /// The directory, made and taken for this process.

@@ -284,8 +284,7 @@ final class GraphBoard: SiteService, Sendable {
     entry.record.wish = wish
     entry.failure = nil
     entry.awaitsSpace = false
-    let site: Site = session.site
-    try (site.settings.commonDatabases ?? site.databases).home.reserve.freeingSpace { try save(entry, at: site) }
+    try session.site.databases.home.reserve.freeingSpace { try save(entry, at: session.site) }
     try entry.run?.end(in: session)
     entry.run = nil
     put(entry)
