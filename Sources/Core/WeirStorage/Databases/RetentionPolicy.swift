@@ -87,7 +87,8 @@ extension Database {
   package func setRetention(_ policy: RetentionPolicy) throws {
     try requireManagement()
     if let misfit = policy.misfit(for: self) { throw KernelError.value(misfit) }
-    if policy != retention { try change { $0.retention = policy } }
+    guard policy != retention else { return }
+    try reserve.freeingSpace(leavesHalf: true) { try change { $0.retention = policy } }
   }
 }
 

@@ -312,7 +312,9 @@ final class WideTable: @unchecked Sendable {
       next.hours = hours
       next.keptFrom =
         changelog.hours == 0 ? next.startTime : changelog.cutoff(at: Self.removalTime(WideSite.of(session)))
-      try WideManifest(schema: schema, options: options, changelog: next).write(in: directory, of: home)
+      try home.reserve.freeingSpace(leavesHalf: true) {
+        try WideManifest(schema: schema, options: options, changelog: next).write(in: directory, of: home)
+      }
       changelog = next
       try tidying(at: WideSite.of(session)) {
         if hours == 0 { for shard in shards { try writeSnapshot(of: shard, at: WideSite.of(session)) } }

@@ -202,9 +202,10 @@ final class TopicLog: @unchecked Sendable {
       guard !isRemoved else { return }
       while !pending.isEmpty {
         let count = min(pending.count, RecordLog.recordsMax)
+        // Old files go first, because a full disk refuses the append.
+        try log.dropFiles(endedBefore: stamp - Self.retentionNanoseconds)
         try log.append(pending[..<count].map { (1, $0.message.encoded(stamp: $0.stamp)) }, syncs: false)
         pending.removeFirst(count)
-        try log.dropFiles(endedBefore: stamp - Self.retentionNanoseconds)
       }
       if syncs { try log.sync() }
     }
