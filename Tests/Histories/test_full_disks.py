@@ -1,5 +1,6 @@
 """Each kind of part on a full disk: its lines in the log and in the metrics, the reserve, and the exit status."""
 
+import os
 import subprocess
 import threading
 from collections.abc import Iterator
@@ -8,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from outages import SmallServer, at_leader, can_mount
+from process import BINARY
 
 needs_disk = pytest.mark.skipif(not can_mount(), reason="this machine makes no user namespaces")
 
@@ -202,6 +204,48 @@ def test_retention_works_on_a_full_disk(server: SmallServer) -> None:
     server.start()
     server.run("alter database s keep 3650d;")
     assert server.column("select count(*) from s.t") == [100000], server.story()
+
+
+@needs_disk
+def test_retention_can_be_shortened_on_a_full_disk(server: SmallServer) -> None:
+    server.run("""rows = table(today() - 0 5 as day, 1 2 as v)
+    database("dfs://d", VALUE, rows.day).createPartitionedTable(rows, `t, `day).append!(rows)
+    createWideTable("shop", "users", "id", LONG, logHours=24)""")
+    for statement in [
+        'setRetentionPolicy(database("dfs://d"), 48)',
+        "setChangelogHours(loadWideTable(`shop, `users), 1)",
+    ]:
+        server.fill()
+        server.run(statement)
+    assert server.column('select v from loadTable("dfs://d", `t)') == [1]
+
+
+@needs_disk
+def test_the_nodes_of_a_cluster_use_the_reserve_of_their_server(tmp_path: Path) -> None:
+    with SmallServer(tmp_path, has_cluster=True) as server:
+        series = "create database s; create table s.t (ts timestamp, v int); insert into s.t values (now, 1);"
+        server.run(f"runScriptOnNode(`NODE1, '{series}')")
+        server.fill()
+        server.run("runScriptOnNode(`NODE1, 'trim database s;')")
+
+
+def test_the_default_home_gets_a_reserve_in_the_start_script(tmp_path: Path) -> None:
+    (tmp_path / "start.dos").write_text('database("dfs://d", VALUE, 1..3)\nthrow "the server ends"')
+    environment = {name: value for name, value in os.environ.items() if name != "WEIR_HOME"}
+    environment |= {"HOME": str(tmp_path), "XDG_DATA_HOME": str(tmp_path)}
+    command = [BINARY, "serve", "--port", "0", "--rest-port", "0", "start.dos"]
+    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)
+    assert "the server ends" in done.stderr
+    assert [path.stat().st_size for path in tmp_path.rglob("reserve.lock")] == [RESERVE_BYTES]
+
+
+def test_a_table_that_closes_during_an_attempt_is_reported_once(server: SmallServer) -> None:
+    server.run(OPEN_TICKS)
+    server.fill()
+    server.run("ticks.append!(table(1..200000 as id, rand(100000000000, 200000) as v)); undef(`ticks, SHARED)")
+    server.await_catching_up()
+    server.stop()
+    assert len(server.lines("Weir tries again")) == len(server.lines("the last rows of ticks")) == 1, server.story()
 
 
 @needs_disk
