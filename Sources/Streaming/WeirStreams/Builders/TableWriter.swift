@@ -57,8 +57,8 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
   {
     let hub: StreamHub = try StreamHub.of(session)
     let own: TableSnapshot = try table.cell.rowTarget?.columnShape() ?? shape
-    let lane: DispatchLane = DispatchLane(table, of: name, isTimed: false, rowsMax: Self.queueRowsMax, in: hub)
-    lane.isOfWriter = true
+    let lane: DispatchLane = DispatchLane(
+      table, as: .writer(table: name), isTimed: false, rowsMax: Self.queueRowsMax, in: hub)
     self.name = name
     self.hub = hub
     self.lane = lane
@@ -166,7 +166,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
   /// Waits for the writers of this table that have had rows before, because it refuses concurrent writes.
   /// - Precondition: called under the monitor.
   private func awaitTurn() {
-    func otherTurns() -> [Int] { hub.lanes.filter { $0 !== lane && $0.engine == name }.compactMap { $0.turn } }
+    func otherTurns() -> [Int] { hub.lanes.filter { $0 !== lane && $0.role == lane.role }.compactMap { $0.turn } }
     let turn: Int = (otherTurns().max() ?? 0) + 1
     lane.turn = turn
     while otherTurns().contains(where: { $0 < turn }) { hub.monitor.wait() }

@@ -60,7 +60,8 @@ extension Call {
         throw KernelError.shape("\(engine): a table of `outputTable` must have \(columnCount) columns")
       }
       value.allowConcurrentUse()
-      return DispatchLane(EmbeddedValue(value.copy()), of: engine, isTimed: isTimed, rowsMax: rowsMax, in: hub)
+      return DispatchLane(
+        EmbeddedValue(value.copy()), as: .dispatch(engine: engine), isTimed: isTimed, rowsMax: rowsMax, in: hub)
     }
     guard let tuple = self[place].tuple else { return [[try lane(self[place])]] }
     guard (1...100).contains(tuple.count) else { throw invalid(place, "must have 1 to 100 tables") }

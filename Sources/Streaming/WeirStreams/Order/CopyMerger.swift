@@ -111,8 +111,7 @@ package final class CopyMerger: @unchecked Sendable {
       orders = copies.map { _ in JoinOrder() }
       dropsRowsAtStop = isSaved
     }
-    lane = DispatchLane(receiver, of: name, isTimed: false, rowsMax: Self.queueRowsMax, in: hub)
-    lane.isOfMerger = true
+    lane = DispatchLane(receiver, as: .merger(step: name), isTimed: false, rowsMax: Self.queueRowsMax, in: hub)
     lane.pipelineNode.targets = targets
     lane.pipelineNode.inputOrders = orders
     hub.monitor.withLock {

@@ -30,7 +30,10 @@ extension StreamHub {
   private var droppedRowNotices: [String] {
     monitor.withLock {
       let handlers = subscriptions.map { ($0.unhandledRowCount(), "the handler of \($0.topic)") }
-      let engines = lanes.map { ($0.rowCount, $0.isOfWriter ? $0.engine : "an output of a dispatch engine") }
+      let engines = lanes.map { lane -> (Int, String) in
+        guard case .writer(let table) = lane.role else { return (lane.rowCount, "an output of a dispatch engine") }
+        return (lane.rowCount, table)
+      }
       return (handlers + engines).filter { $0.0 > 0 }.map { count, receiver in
         "\(count == 1 ? "1 row" : "\(count) rows") for \(receiver) \(count == 1 ? "is" : "are") dropped, because "
           + "the workspace ends; see the setting closeWaitSeconds"

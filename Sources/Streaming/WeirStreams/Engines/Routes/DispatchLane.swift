@@ -2,8 +2,7 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// The way of rows to one receiver of a dispatch engine, or to the table of a `TableWriter`: a queue, and a thread that
-/// takes rows out of it.
+/// The way of rows to one receiver: a queue, and a thread that takes rows out of it.
 final class DispatchLane: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor of the hub.
   struct Block {
@@ -15,7 +14,22 @@ final class DispatchLane: @unchecked Sendable {
     let receipt: SubscriptionProgress.Receipt? = SubscriptionProgress.Receipt.current.value?.retained()
   }
 
-  let engine: String
+  /// The part that fills the lane, with the name that its messages have.
+  enum Role: Equatable {
+    case dispatch(engine: String)
+    case writer(table: String)
+    case merger(step: String)
+
+    /// The receiver, as the subject of a message.
+    var receiver: String {
+      switch self {
+      case .dispatch(let name), .merger(let name): "a receiver of the engine \(name)"
+      case .writer(let table): "the writer of \(table)"
+      }
+    }
+  }
+
+  let role: Role
   let target: EmbeddedValue
   let pipelineNode: PipelineNode
   /// The creator of the engine, whose rights apply on the thread of the lane.
@@ -30,8 +44,8 @@ final class DispatchLane: @unchecked Sendable {
   /// The rows of the last block that `takeBlock` has returned.
   private(set) var takenRowCount: Int = 0
   var isClosed = false
-  var isOfWriter = false
-  var isOfMerger = false
+  var isOfWriter: Bool { if case .writer = role { true } else { false } }
+  var isOfMerger: Bool { if case .merger = role { true } else { false } }
   /// The arrival number of each block that has not ended. The blocks of one dispatched batch have the same one.
   private var arrivals: ArraySlice<Int> = []
   /// The arrival number of the last block that `takeBlock` has returned.
@@ -50,9 +64,9 @@ final class DispatchLane: @unchecked Sendable {
   private var origins = PendingOrigins()
   private var (addedCount, writtenCount) = (0, 0)
 
-  init(_ target: EmbeddedValue, of engine: String, isTimed: Bool, rowsMax: Int, in hub: StreamHub) {
+  init(_ target: EmbeddedValue, as role: Role, isTimed: Bool, rowsMax: Int, in hub: StreamHub) {
     pipelineNode = PipelineNode(hub)
-    (self.target, self.engine, self.isTimed, self.rowsMax) = (target, engine, isTimed, rowsMax)
+    (self.target, self.role, self.isTimed, self.rowsMax) = (target, role, isTimed, rowsMax)
   }
 
   var isIdle: Bool { arrivals.isEmpty }
@@ -145,7 +159,7 @@ extension StreamHub {
       }
     } catch {
       close([lane])
-      throw KernelError(.io, "a thread for the engine '\(lane.engine)' cannot be started: \(error)")
+      throw KernelError(.io, "a thread for \(lane.role.receiver) cannot be started: \(error)")
     }
   }
 
@@ -208,7 +222,7 @@ extension StreamHub {
       guard !lanes.contains(where: { $0.isThisTask && ($0.isOfWriter || !isSafe) }) else { return }
       while lane.rowCount >= lane.rowsMax, !lane.isClosed {
         // The rows are there already: a statement that is to stop hears of it at its next step.
-        do { try monitor.waitInterruptibly(for: "a receiver of the engine \(lane.engine)") } catch { return }
+        do { try monitor.waitInterruptibly(for: lane.role.receiver) } catch { return }
       }
     }
   }
@@ -245,15 +259,15 @@ extension StreamHub {
       monitor.wakeAll()
       if let failure {
         lane.failureCount += 1
-        warnReaders(ofFailed: "a receiver of the engine \(lane.engine)", failure, for: origin)
+        warnReaders(ofFailed: lane.role.receiver, failure, for: origin)
         let times = lane.failureCount == 1 ? "once" : "\(lane.failureCount) times"
-        let text = "a receiver of the engine \(lane.engine) failed \(times), at last with: \(failure.text)"
+        let text = "\(lane.role.receiver) failed \(times), at last with: \(failure.text)"
         noteFailure(ScriptError(failure.kind, text, at: .none, cause: failure.cause), as: -lane.pipelineNode.number)
       }
       return (lane.failureCount == 1, beginCheckpoint(of: lane.pipelineNode, for: origin))
     }
     release(ended)
     if let checkpoint { perform(checkpoint, isShared: true) }
-    if let failure, isFirst { notify("weir: a receiver of the engine \(lane.engine) failed: \(failure.text)") }
+    if let failure, isFirst { notify("weir: \(lane.role.receiver) failed: \(failure.text)") }
   }
 }
