@@ -253,7 +253,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
       hub.retries.noteSuccess(of: part)
     }
     isRefused = obstacle != nil
-    var replays: [JoinReplay] = []
+    var replays: [InputReplay] = []
     let checkpoint: CheckpointRun? = hub.monitor.withLock {
       for _ in blocks { lane.endBlock() }
       replays = hub.endedReplays()

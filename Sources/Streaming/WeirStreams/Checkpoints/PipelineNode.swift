@@ -36,7 +36,7 @@ final class PipelineNode: @unchecked Sendable {
   var addresses: [DataflowTargets.Address] = []
   var targets: DataflowTargets = DataflowTargets()
   /// One for a join or a function that may reorder its rows, and one for each inlet of a merger of stored rows.
-  var inputOrders: [JoinOrder] = []
+  var inputOrders: [InputOrder] = []
   /// The nodes that are saved together with it.
   var neighbours: [PipelineNode] = []
   var pipeline: Pipeline?

@@ -57,10 +57,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let pipeline: String?
   let snapshots: EngineSnapshots?
   let pipelineNode: PipelineNode
-  let graph: PipelineGraph
+  let graph: PipelineSet
   let lanes: [DispatchLane]
   /// Nil unless its core is an `OrderedJoin`.
-  let joinOrder: JoinOrder?
+  let joinOrder: InputOrder?
   /// Whether checkpoints have its states.
   let isSaved: Bool
   /// Whether a function gets its results, which may pass them to a pipeline.

@@ -82,7 +82,7 @@ package final class CopyMerger: @unchecked Sendable {
   private var pieces: [Piece] = []
   private var isDraining: Bool = false
   /// One for each branch; empty for copies.
-  private let orders: [JoinOrder]
+  private let orders: [InputOrder]
   private let dropsRowsAtStop: Bool
   /// Set when it has dropped rows. It then drops all later ones.
   private var isAbandoned: Bool = false
@@ -108,7 +108,7 @@ package final class CopyMerger: @unchecked Sendable {
     case .branches(let hasSourceOrder, let isSaved):
       copies = hasSourceOrder.map { _ in Copy() }
       for (copy, keepsOrder) in zip(copies, hasSourceOrder) { copy.keepsOrder = keepsOrder }
-      orders = copies.map { _ in JoinOrder() }
+      orders = copies.map { _ in InputOrder() }
       dropsRowsAtStop = isSaved
     }
     lane = DispatchLane(receiver, as: .merger(step: name), isTimed: false, rowsMax: Self.queueRowsMax, in: hub)
@@ -197,7 +197,7 @@ package final class CopyMerger: @unchecked Sendable {
     rows.rowCount = rowCount
     var latest: [Int64] = Array(repeating: 0, count: rowCount)
     times.read(rows, into: &latest)
-    if !copies[index].keepsOrder, let positions = JoinOrder.positions(of: latest) {
+    if !copies[index].keepsOrder, let positions = InputOrder.positions(of: latest) {
       rows.columns = try rows.columns.map { try $0.gather(positions) }
       latest = positions.map { latest[$0] }
     }
@@ -261,7 +261,7 @@ package final class CopyMerger: @unchecked Sendable {
         bound = orders.isEmpty ? dueTime() : dueTimeOfBranches()
         dropsRows = isAbandoned
         guard bound != nil else {
-          hub.monitor.wait(until: Deadline(after: JoinOrder.pollNanoseconds))
+          hub.monitor.wait(until: Deadline(after: InputOrder.pollNanoseconds))
           return false
         }
         waiting = copies.map(\.pieces)
@@ -364,7 +364,7 @@ package final class CopyMerger: @unchecked Sendable {
       }
       let merged: EngineResults = EngineResults()
       for part in parts { try merged.add(part) }
-      let order: [Int]? = JoinOrder.positions(of: keys)
+      let order: [Int]? = InputOrder.positions(of: keys)
       let columns: [Vector] =
         try order.map { order in try merged.columns.map { try $0.gather(order) } } ?? merged.columns
       if let oldest { try lane.write(columns, as: oldest, hub.host.clock) }

@@ -9,7 +9,7 @@ import WeirTables
 /// The function gets each run of ascending times by itself, and its results are sorted by time, stably. A row that is
 /// late in its source begins a run, and so stays late.
 package final class OrderRepair {
-  let order: JoinOrder = JoinOrder()
+  let order: InputOrder = InputOrder()
   private let inputTimes: [Int]?
   private let resultTimes: [Int]
   private let splitsRuns: Bool
@@ -47,7 +47,7 @@ package final class OrderRepair {
   }
 
   private func sorted(_ columns: [Vector]) throws -> [Vector] {
-    guard let times = Self.times(at: resultTimes, of: columns), let positions = JoinOrder.positions(of: times) else {
+    guard let times = Self.times(at: resultTimes, of: columns), let positions = InputOrder.positions(of: times) else {
       return columns
     }
     return try columns.map { try $0.gather(positions) }

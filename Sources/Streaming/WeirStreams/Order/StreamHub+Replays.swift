@@ -5,11 +5,11 @@ import WeirTables
 /// An input that has to know when it gets stored rows: of a join, of a merger, or of a function that may reorder them.
 private struct OrderedInput {
   let node: PipelineNode
-  let order: JoinOrder
-  let sides: JoinOrder.Inputs
+  let order: InputOrder
+  let sides: InputOrder.Inputs
   var senders: [PipelineNode] = []
 
-  init(_ node: PipelineNode, _ order: JoinOrder, sides: JoinOrder.Inputs) {
+  init(_ node: PipelineNode, _ order: InputOrder, sides: InputOrder.Inputs) {
     self.node = node
     self.order = order
     self.sides = sides
@@ -32,19 +32,19 @@ extension PipelineNode {
   fileprivate var part: AnyObject? { subscription ?? lane ?? engine }
 }
 
-// The beginning and the end of each `JoinReplay`.
+// The beginning and the end of each `InputReplay`.
 extension StreamHub {
   /// Runs the calls that make all subscriptions of some engines. Their joins and mergers wait for the last call.
   package func subscribeTogether(
     _ values: [EmbeddedValue], merging mergers: [CopyMerger], _ subscribe: () throws -> Void
   ) throws {
     let nodes: [PipelineNode] = values.compactMap { $0.cell.engine?.pipelineNode } + mergers.map(\.lane.pipelineNode)
-    var feeds: [JoinReplay.Feed] = []
+    var feeds: [InputReplay.Feed] = []
     monitor.withLock {
       for merger in mergers { merger.findQueues() }
       for node in nodes where node.holdsRows {
         for order in node.inputOrders {
-          feeds.append(JoinReplay.Feed(nil, through: [], to: .both))
+          feeds.append(InputReplay.Feed(nil, through: [], to: .both))
           add(feeds[feeds.count - 1], to: OrderedInput(node, order, sides: .both), awaiting: [])
         }
       }
@@ -61,7 +61,7 @@ extension StreamHub {
 
   /// Tells the ordered inputs after a new subscription about it, before it has rows.
   /// - Returns: the feeds of its stored rows, for `didOpen`.
-  func willOpen(_ subscription: Subscription, hasStoredRows: Bool) -> [JoinReplay.Feed] {
+  func willOpen(_ subscription: Subscription, hasStoredRows: Bool) -> [InputReplay.Feed] {
     monitor.withLock {
       let source: PipelineNode = subscription.pipelineNode
       // The feed of a subscription without stored rows ends at once, and with it the wait of a join for it.
@@ -73,8 +73,8 @@ extension StreamHub {
         inputs.contains(where: \.node.isJoin) ? servedInputs() + inputs.filter { $0.sides != .both } : []
       return inputs.map { input in
         let stages: [AnyObject] = hasStoredRows ? stages(before: input, among: reached) : []
-        let feed: JoinReplay.Feed = JoinReplay.Feed(subscription, through: stages, to: input.sides)
-        let missing: JoinOrder.Inputs = served.reduce(.both) { $1.node === input.node ? $0.subtracting($1.sides) : $0 }
+        let feed: InputReplay.Feed = InputReplay.Feed(subscription, through: stages, to: input.sides)
+        let missing: InputOrder.Inputs = served.reduce(.both) { $1.node === input.node ? $0.subtracting($1.sides) : $0 }
         add(feed, to: input, awaiting: hasStoredRows && input.node.isJoin ? missing : [])
         return feed
       }
@@ -106,9 +106,9 @@ extension StreamHub {
   }
 
   /// - Precondition: called under the monitor.
-  private func add(_ feed: JoinReplay.Feed, to input: OrderedInput, awaiting missing: JoinOrder.Inputs) {
-    let known: JoinReplay? = replays.first { $0.order === input.order && $0.endTime == nil }
-    let replay: JoinReplay = known ?? JoinReplay(input.node, input.order)
+  private func add(_ feed: InputReplay.Feed, to input: OrderedInput, awaiting missing: InputOrder.Inputs) {
+    let known: InputReplay? = replays.first { $0.order === input.order && $0.endTime == nil }
+    let replay: InputReplay = known ?? InputReplay(input.node, input.order)
     if known == nil { replays.append(replay) }
     replay.feeds.append(feed)
     replay.awaited = replay.awaited.subtracting(feed.inputs).union(missing)
@@ -125,7 +125,7 @@ extension StreamHub {
   }
 
   /// Called when the subscriptions of some feeds have queued their stored rows, or have failed.
-  func didOpen(_ feeds: [JoinReplay.Feed]) {
+  func didOpen(_ feeds: [InputReplay.Feed]) {
     guard !feeds.isEmpty else { return }
     monitor.withLock {
       for feed in feeds { feed.isOpening = false }
@@ -141,7 +141,7 @@ extension StreamHub {
     var progress: Int64 = 0
     var deadline: Int64 = now + 10 * Self.patienceNanoseconds
     try wait(looksAtClock: true) {
-      let own: [JoinReplay] = replays.filter { !$0.lanes.isEmpty && $0.node.owner === node.owner }
+      let own: [InputReplay] = replays.filter { !$0.lanes.isEmpty && $0.node.owner === node.owner }
       let sum: Int64 = own.reduce(0) { $0 &+ $1.progress }
       if exchange(&progress, with: sum) != sum { deadline = now + 10 * Self.patienceNanoseconds }
       return own.isEmpty || now >= deadline
@@ -159,11 +159,11 @@ extension StreamHub {
 
   /// The replays that have ended since the last call. The caller has to pass them to `release`.
   /// - Precondition: called under the monitor.
-  func endedReplays() -> [JoinReplay] { replays.isEmpty ? [] : replays.filter { $0.advance(in: self) } }
+  func endedReplays() -> [InputReplay] { replays.isEmpty ? [] : replays.filter { $0.advance(in: self) } }
 
   /// Lets joins release the rows that they have held back.
-  func release(_ ended: [JoinReplay]) {
-    var pending: [JoinReplay] = ended
+  func release(_ ended: [InputReplay]) {
+    var pending: [InputReplay] = ended
     while let replay = pending.popLast() {
       var failure: ScriptError?
       // As a part of the pipeline, the task does not wait for a checkpoint that may be waiting for it.

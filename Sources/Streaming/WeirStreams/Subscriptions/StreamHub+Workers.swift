@@ -118,7 +118,7 @@ extension StreamHub {
 
   private func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
     var withholdsOffsets = false
-    var ended: [JoinReplay] = []
+    var ended: [InputReplay] = []
     let (hasEnded, checkpoint) = monitor.withLock {
       withholdsOffsets = !pipelines.undecided.isEmpty
       let (failedCalls, origin) = (subscription.counts.failedCalls, subscription.stepOrigin)

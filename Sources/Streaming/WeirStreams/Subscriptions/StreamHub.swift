@@ -13,7 +13,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// Writes lines for the person at the terminal.
   let notify: @Sendable (String) -> Void
   let schedule: SubscriptionSchedule
-  let pipelines = PipelineGraph()
+  let pipelines = PipelineSet()
   var dataflow: DataflowGraph { pipelines.dataflow }
   /// The subscriptions by topic.
   private(set) var topics: [String: Subscription] = [:]
@@ -31,7 +31,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// The receivers of dispatch engines.
   var lanes: [DispatchLane] = []
   /// The joins, mergers and functions that get stored rows.
-  var replays: [JoinReplay] = []
+  var replays: [InputReplay] = []
   private var arrivalCount = 0
   /// Whether threads that append rows call the handlers themselves.
   var isSynchronous: Bool { schedule.isSynchronous }
@@ -153,7 +153,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       let start = try request.remote?.open(from: first) ?? first
       let end: Int = request.remote?.storedEnd ?? request.table.endOffset
       let hasStoredRows: Bool = start != MessageBlock.latest && max(start, 0) < end
-      let feeds: [JoinReplay.Feed] = willOpen(subscription, hasStoredRows: hasStoredRows)
+      let feeds: [InputReplay.Feed] = willOpen(subscription, hasStoredRows: hasStoredRows)
       defer { didOpen(feeds) }
       var firstOffset = 0
       try request.table.observe(with: subscription) {

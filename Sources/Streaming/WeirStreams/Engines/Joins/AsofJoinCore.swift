@@ -42,7 +42,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
   let metricCount: Int
   let leadingColumnCount: Int
   private(set) var droppedRowCount = 0
-  let order = JoinOrder()
+  let order = InputOrder()
   private let tables: JoinTables
   private let options: Options
   private let metrics: PairMetrics
@@ -94,7 +94,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
     let newest = newestRight
     if input == 1 { newestRight = batch.times.reduce(newest, max) }
     order.note(batch.times, input: input)
-    let behind: JoinOrder.Inputs = order.behind
+    let behind: InputOrder.Inputs = order.behind
     let isReplay: Bool = !behind.isEmpty || isHoldingBack
     do {
       let touched: [Int] = sides[0].distinct(batch.groups.map(queue))
@@ -198,7 +198,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
   ///   - rowCount: of that batch; nil for a timer.
   @inline(never)
   private func dueInReplay(
-    _ touched: [Int], _ behind: JoinOrder.Inputs, rowCount: Int?, forced: [Int: Int64] = [:]
+    _ touched: [Int], _ behind: InputOrder.Inputs, rowCount: Int?, forced: [Int: Int64] = [:]
   ) -> Due {
     var horizon = Horizon()
     let isSorted: Bool = order.sorts(inReplay: true)
@@ -223,7 +223,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
   private func holdBack(_ isHolding: Bool, _ clock: any Clock) {
     if isHoldingBack, !isHolding, order.sorts(inReplay: true) { ageTimers(clock) }
     isHoldingBack = isHolding
-    pollTime = isHolding ? clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds : nil
+    pollTime = isHolding ? clock.monotonicNanoseconds() + InputOrder.pollNanoseconds : nil
   }
 
   /// The time that a replay has reached at its end.
@@ -254,7 +254,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
   }
 
   func wake(at clock: any Clock, _ results: EngineResults) throws {
-    let behind: JoinOrder.Inputs = order.behind
+    let behind: InputOrder.Inputs = order.behind
     if behind.isEmpty, order.areTimersDue {
       order.didSetTimers()
       ageTimers(clock)

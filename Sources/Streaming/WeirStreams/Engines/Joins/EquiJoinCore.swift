@@ -27,7 +27,7 @@ final class EquiJoinCore: SavedCore, OrderedJoin {
   let resultColumns: [Vector]
   let metricCount: Int
   let leadingColumnCount: Int
-  let order = JoinOrder()
+  let order = InputOrder()
   private let tables: JoinTables
   private let options: Options
   private let metrics: PairMetrics

@@ -47,7 +47,7 @@ struct JoinTimeouts {
       }
     }
     self = JoinTimeouts(nanoseconds: nanoseconds)
-    for index in JoinOrder.positions(of: times) ?? Array(times.indices) {
+    for index in InputOrder.positions(of: times) ?? Array(times.indices) {
       let age: Int64 = max(newest.clampedDifference(times[index]), 0).clampedProduct(unit)
       add(places[index], through: times[index], now: now.clampedDifference(age))
     }

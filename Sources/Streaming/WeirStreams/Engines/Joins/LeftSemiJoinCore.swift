@@ -7,7 +7,7 @@ import WeirTables
 /// While stored right rows are on their way, a left row with an old key would overtake one with a new key. Before a
 /// window, all left rows therefore wait for these.
 final class LeftSemiJoinCore: SavedCore, OrderedJoin {
-  let order = JoinOrder()
+  let order = InputOrder()
   let resultColumns: [Vector]
   let metricCount: Int
   let leadingColumnCount: Int
@@ -50,7 +50,7 @@ final class LeftSemiJoinCore: SavedCore, OrderedJoin {
     try batch.keep(batch.groups.indices.filter { groups.canMatch[batch.groups[$0]] })
     if input == 0, !isHoldingBack, awaitsRightRows {
       isHoldingBack = true
-      pollTime = clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds
+      pollTime = clock.monotonicNanoseconds() + InputOrder.pollNanoseconds
     }
     if input == 0 { try takeLeft(batch, results) } else { try takeRight(batch, results) }
   }
@@ -70,7 +70,7 @@ final class LeftSemiJoinCore: SavedCore, OrderedJoin {
   var wakeTime: Int64? { isHoldingBack ? (awaitsRightRows ? pollTime : 0) : nil }
 
   func wake(at clock: any Clock, _ results: EngineResults) throws {
-    pollTime = clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds
+    pollTime = clock.monotonicNanoseconds() + InputOrder.pollNanoseconds
     guard !awaitsRightRows else { return }
     // Rows whose metrics fail are gone, so that they do not fail again and again.
     defer { finish(matchedGroups) }

@@ -55,7 +55,7 @@ final class WindowJoinCore: SavedCore, OrderedJoin {
   let metricCount: Int
   let leadingColumnCount: Int
   private(set) var droppedRowCount = 0
-  let order = JoinOrder()
+  let order = InputOrder()
   private let tables: JoinTables
   private let options: Options
   private let program: WindowJoinProgram
@@ -389,7 +389,7 @@ final class WindowJoinCore: SavedCore, OrderedJoin {
   func wake(at clock: any Clock, _ results: EngineResults) throws {
     // The right rows that a replay has yet to bring are not missing.
     guard options.usesSystemTime || !order.behind.contains(.right) else {
-      timeouts?.suspendedUntil = clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds
+      timeouts?.suspendedUntil = clock.monotonicNanoseconds() + InputOrder.pollNanoseconds
       return
     }
     guard let expired = timeouts?.takeExpired(now: clock.monotonicNanoseconds()) else { return }

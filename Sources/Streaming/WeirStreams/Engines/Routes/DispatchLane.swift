@@ -252,7 +252,7 @@ extension StreamHub {
     for block in blocks {
       do { try block.receipt?.release() } catch { failure = failure ?? ScriptError(error, at: .none) }
     }
-    var ended: [JoinReplay] = []
+    var ended: [InputReplay] = []
     let (isFirst, checkpoint) = monitor.withLock {
       for _ in blocks { lane.endBlock() }
       ended = endedReplays()

@@ -7,7 +7,7 @@ import WeirTables
 ///
 /// The edges of the `DataflowGraph` tie two nodes at once, and other nodes are tied when the first rows pass. Until
 /// then the two sides have exchanged no rows, so their separate checkpoints agree.
-final class PipelineGraph {
+final class PipelineSet {
   let dataflow: DataflowGraph = DataflowGraph()
   /// Set by the first engine with snapshots. Before that, nodes are not connected. Also read without the monitor.
   let isInUse = Atomic<Bool>(false)

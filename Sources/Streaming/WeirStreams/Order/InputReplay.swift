@@ -4,14 +4,14 @@ import WeirRuntime
 /// The stored rows that are on their way to a join, to an inlet of a merger, or to a function that may reorder them.
 /// Used under the monitor of the hub.
 ///
-/// No queue waits for another one. The receiver takes all rows as they come, and `JoinOrder` tells it which inputs are
+/// No queue waits for another one. The receiver takes all rows as they come, and `InputOrder` tells it which inputs are
 /// behind, so that it acts as if the rows had come merged by time.
-final class JoinReplay {
+final class InputReplay {
   /// The stored rows of one subscription.
   final class Feed {
     /// Nil for the start of a graph, which has yet to subscribe.
     let source: Subscription?
-    let inputs: JoinOrder.Inputs
+    let inputs: InputOrder.Inputs
     /// Set until the source has queued its stored rows.
     var isOpening: Bool = true
     /// The subscriptions, lanes and joins that the rows have yet to pass, in their order.
@@ -21,7 +21,7 @@ final class JoinReplay {
     /// The last offset of another node that was seen to arrive.
     fileprivate var seenOffset: Int = -1
 
-    init(_ source: Subscription?, through stages: [AnyObject], to inputs: JoinOrder.Inputs) {
+    init(_ source: Subscription?, through stages: [AnyObject], to inputs: InputOrder.Inputs) {
       self.source = source
       self.inputs = inputs
       self.stages = ArraySlice((source.map { [$0] } ?? []) + stages)
@@ -43,10 +43,10 @@ final class JoinReplay {
   let node: PipelineNode
   /// Nil for a merger and a function.
   let join: StreamEngine?
-  let order: JoinOrder
+  let order: InputOrder
   var feeds: [Feed] = []
   /// The inputs without a subscription. A script subscribes them one after the other.
-  var awaited: JoinOrder.Inputs = []
+  var awaited: InputOrder.Inputs = []
   /// The lanes of the mergers that hold rows until this replay ends.
   var lanes: [DispatchLane] = []
   /// The number of parts up to these lanes. It tells the copies of the join from the other joins before a merger.
@@ -58,7 +58,7 @@ final class JoinReplay {
   private var deadline: Int64?
   private(set) var isCancelled: Bool = false
 
-  init(_ node: PipelineNode, _ order: JoinOrder) {
+  init(_ node: PipelineNode, _ order: InputOrder) {
     self.node = node
     join = node.engine?.engineKind.isJoin == true ? node.engine : nil
     self.order = order
@@ -73,12 +73,12 @@ final class JoinReplay {
 
   /// Whether a subscription feeds the input that is earlier in time.
   /// - Parameter all: the replays of the hub, which include those of the other inlets of a merger.
-  func lags(_ subscription: Subscription, among all: [JoinReplay]) -> Bool {
+  func lags(_ subscription: Subscription, among all: [InputReplay]) -> Bool {
     guard join != nil else {
       return !lanes.isEmpty && feeds.contains { $0.source === subscription }
         && all.allSatisfy { $0.node !== node || $0.order.newest(0) >= order.newest(0) }
     }
-    let earlier: JoinOrder.Inputs = order.newest(0) < order.newest(1) ? .left : .right
+    let earlier: InputOrder.Inputs = order.newest(0) < order.newest(1) ? .left : .right
     return order.newest(0) != order.newest(1) && feeds.contains { $0.source === subscription && $0.inputs == earlier }
   }
 
@@ -109,7 +109,7 @@ final class JoinReplay {
   /// - Returns: false while another copy gets stored rows.
   private func endCopies(in hub: StreamHub) -> Bool {
     guard join != nil, let lane = lanes.first else { return true }
-    let copies: [JoinReplay] = hub.replays.filter { $0.laterPartCount == laterPartCount && $0.lanes.first === lane }
+    let copies: [InputReplay] = hub.replays.filter { $0.laterPartCount == laterPartCount && $0.lanes.first === lane }
     guard copies.allSatisfy(\.feeds.isEmpty) else { return false }
     let time: Int64 = copies.reduce(.min) { max($0, $1.order.newest(0), $1.order.newest(1)) }
     for copy in copies { copy.order.endCopies(at: time) }

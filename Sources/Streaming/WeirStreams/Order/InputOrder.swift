@@ -4,14 +4,15 @@ import WeirTables
 
 /// A join whose results do not depend on the order between its inputs, if each of them is in the order of time.
 protocol OrderedJoin: EngineCore {
-  var order: JoinOrder { get }
+  var order: InputOrder { get }
 }
 
-/// The state that a join shares with its `JoinReplay`: the inputs that still get stored rows, and their progress.
+/// The state that a join, a merger or a function shares with its `InputReplay`: the inputs that still get stored rows,
+/// and their progress.
 ///
 ///     order.note(batch.times, input: input)
 ///     if order.behind.contains(.right) { return }
-final class JoinOrder: Sendable {
+final class InputOrder: Sendable {
   struct Inputs: OptionSet {
     let rawValue: Int
 
@@ -123,6 +124,6 @@ extension JoinSide {
   /// The positions of some rows by their times and then by their arrival; nil if they are in that order.
   func timeOrder(of rows: [Int], column: Int?) throws -> [Int]? {
     guard rows.count > 1, let column else { return nil }
-    return JoinOrder.positions(of: try columns[column].gather(rows).longs().elements, ties: rows)
+    return InputOrder.positions(of: try columns[column].gather(rows).longs().elements, ties: rows)
   }
 }
