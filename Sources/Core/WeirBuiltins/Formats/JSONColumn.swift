@@ -241,7 +241,6 @@ struct JSONColumn {
       var text = text
       guard let pattern, let moment = text.withUTF8({ pattern.parse($0) }) else { return .null(type) }
       return .integer(try TemporalConversion.convert(moment, from: pattern.type, to: type), type)
-    case .number(let digits) where type == .char && digits.utf8.count == 1: return .integer(Int64(digits) ?? 0, .char)
     case .array(let parts) where (type == .complex || type == .point) && parts.count == 2:
       let bits: [UInt64] = parts.map { (($0.number ?? $0.text).flatMap { Double($0) } ?? .null).bitPattern }
       return .wide(Wide(low: bits[0], high: bits[1]), type)

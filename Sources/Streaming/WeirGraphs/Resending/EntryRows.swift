@@ -37,7 +37,7 @@ struct EntryRows {
     }
   }
 
-  /// Reads each value of a member as its own type. One without a type that JSON can have stays empty.
+  /// Reads each value of a member as its own type. One without a type or bytes stays empty.
   private static func tuple(
     _ name: String, of objects: [String], types: Vector, in session: SessionContext
   ) throws -> Vector {
@@ -47,6 +47,10 @@ struct EntryRows {
     for (type, rows) in rowsByType {
       let column: Vector = try parse(rows.map { objects[$0] }, names: [name], types: [type], in: session)[0]
       for (index, row) in rows.enumerated() { values[row] = EmbeddedValue(column.cell(at: index)) }
+    }
+    let saved: Vector = try parse(objects, names: [name + RowJSON.bytesSuffix], types: ["STRING"], in: session)[0]
+    for row in objects.indices {
+      if let value = RowJSON.value(ofDigits: saved.text(at: row)) { values[row] = value }
     }
     let tuple: AnyVector = AnyVector(capacity: values.count)
     for value in values { tuple.push(value.cell.copy()) }
@@ -63,6 +67,28 @@ struct EntryRows {
     guard let rows = parsed.cell.table?.snapshot, rows.rowCount == objects.count else {
       throw KernelError.value("the column `row` must have one JSON object for each entry")
     }
-    return rows.columns
+    return try zip(names, rows.columns).map { name, column in
+      column.type == .char ? try characters(column, named: name, of: objects, in: session) : column
+    }
+  }
+
+  /// Corrects a CHAR column of `parseJsonTable`, which reads the number 7 as the character '7'.
+  private static func characters(
+    _ column: Vector, named name: String, of objects: [String], in session: SessionContext
+  ) throws -> Vector {
+    let type: String = column.storage == .array ? "SHORT[]" : "SHORT"
+    let numbers: Vector = try TrialRun.silently { try parse(objects, names: [name], types: [type], in: session)[0] }
+    let key: String = RowJSON.string(name) + ":"
+    let exact: Vector = try column.emptyLike(capacity: objects.count)
+    for (row, object) in objects.enumerated() {
+      if let list = numbers.cell(at: row).vector, !object.contains(key + "[\"") {
+        try exact.append(.vector(try list.cast(to: .char)))
+      } else if let digit = Int64(numbers.text(at: row)), (0...9).contains(digit), object.contains(key + "\(digit)") {
+        try exact.append(.integer(digit, .char))
+      } else {
+        try exact.append(column.cell(at: row))
+      }
+    }
+    return exact
   }
 }

@@ -1,18 +1,42 @@
+import WeirRuntime
+import WeirStorage
 import WeirTables
 
-/// JSON from which `parseJsonTable` reads the same values. Any type has a form, unlike in `toStdJson`.
+/// The JSON of a row in a dead-letter table. Any type has a form that keeps its value, unlike in `toStdJson`.
 package enum RowJSON {
   /// Ends the name of the member that has the type of a value in a tuple.
   package static let typeSuffix: String = "$type"
+  /// Ends the name of the member that has any other value of a tuple, as a `SavedValue` in hexadecimal digits.
+  package static let bytesSuffix: String = "$bytes"
 
   static func object(_ row: Int, of rows: TableSnapshot) -> String {
     var members: [String] = []
     for (name, column) in zip(rows.names, rows.columns) {
       members.append(string(name) + ":" + (row < column.count ? text(column.cell(at: row)) : "null"))
-      guard column.storage == .any, row < column.count, let type = typeName(of: column.cell(at: row)) else { continue }
-      members.append(string(name + typeSuffix) + ":" + string(type))
+      guard column.storage == .any, row < column.count else { continue }
+      if let type = typeName(of: column.cell(at: row)) {
+        members.append(string(name + typeSuffix) + ":" + string(type))
+      } else if let digits = digits(of: column.cell(at: row)) {
+        members.append(string(name + bytesSuffix) + ":" + string(digits))
+      }
     }
     return "{" + members.joined(separator: ",") + "}"
+  }
+
+  /// Nil for NULL, and for a value that only a running script can have, such as a function.
+  private static func digits(of value: borrowing Cell) -> String? {
+    guard !value.isVoid, let bytes = try? SavedValue.encode(value) else { return nil }
+    return bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+  }
+
+  /// Reads a member whose name ends with `bytesSuffix`.
+  /// - Returns: nil if the digits were edited.
+  package static func value(ofDigits text: String) -> EmbeddedValue? {
+    let digits: [Int] = text.compactMap(\.hexDigitValue)
+    let bytes: [UInt8] = stride(from: 1, to: digits.count, by: 2).map { UInt8(digits[$0 - 1] * 16 + digits[$0]) }
+    guard bytes.count > SavedValue.headerBytes else { return nil }
+    let header: [UInt8] = Array(bytes[..<SavedValue.headerBytes])
+    return try? EmbeddedValue(SavedValue.decode(header: header, body: Array(bytes[header.count...]), in: "row", at: 0))
   }
 
   /// Nil unless it is a scalar or a vector of scalars.
