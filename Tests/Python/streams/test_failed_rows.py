@@ -133,6 +133,16 @@ def test_an_entry_with_the_time_of_day_is_replaced_by_its_replay(server):
     assert counts(session) == [[-1, 1]]
 
 
+def test_a_row_that_no_source_has_stays_owed_after_a_kill(server):
+    session, _ = start(server, DOWN)
+    session.run(f"""{FUNCTIONS}{SUBMIT}; feed([1])
+    try {{ getStreamEngine("sums_map_1").append!(table([-1] as id)) }} catch (error) {{}}
+    feed([2])""")
+    session, _ = start(server, UP)
+    assert owed(session) == {"taken": 1}
+    assert counts(session) == [[1, 1], [2, 2], [-1, 3]]
+
+
 def test_a_kill_in_a_sink_repeats_only_its_last_batch(server):
     functions = """def notify(rows) {
       if (size(rows) > 0 && objByName(`service).isDown[0]) loadText("gone.csv")

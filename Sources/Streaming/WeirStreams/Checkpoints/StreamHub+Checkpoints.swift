@@ -112,6 +112,10 @@ extension StreamHub {
       failure = error
       if FailureClass(of: error) == .stop(.storage) { noteIncompleteBatch(error, at: node) }
     }
+    if failure != nil, feeder == nil, node.owner?.deadLetters != nil, RowOrigin.current != nil {
+      // No source has these rows. The end of a replay would settle their entries, unless a checkpoint has passed them.
+      node.isDue.store(true, ordering: .relaxed)
+    }
     var checked: Pipeline?
     let run: CheckpointRun? = monitor.withLock {
       node.visitorCount -= 1
