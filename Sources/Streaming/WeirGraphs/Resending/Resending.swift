@@ -185,7 +185,11 @@ final class Resending {
   private func commit() throws {
     try awaitRows()
     if run.blockedPart != nil { hub.retryWaitingRows() }
-    if try run.takeCheckpoint(hub, session.host.clock) == nil { try run.saveLedger() }
+    guard try run.takeCheckpoint(hub, session.host.clock) == nil else { return }
+    try run.saveLedger()
+    for reader in run.subscriptions where run.blockedPart == nil {
+      try letters?.storeOffset(ofTable: reader.table, action: reader.action, in: hub)
+    }
   }
 
   private func awaitRows() throws {

@@ -35,6 +35,16 @@ extension DeadLetters {
     }
   }
 
+  /// Keeps the next start of a graph without checkpoints from replaying the rows that have entries.
+  package func storeOffset(ofTable table: String, action: String, in hub: StreamHub) throws {
+    let progress: SubscriptionProgress? = hub.monitor.withLock {
+      hub.actions[table]?[action]?.first.flatMap { $0.pipelineNode.pipeline == nil ? $0.progress : nil }
+    }
+    guard let progress, progress.awaitsCheckpoint else { return }
+    try makeDurable()
+    try progress.passFailedBatches()
+  }
+
   /// Gives a step the rows of some entries, and waits until they have passed the graph. A checkpoint has either the
   /// states with these rows and the ledger with these entries, or neither.
   /// - Parameters:

@@ -146,6 +146,16 @@ final class SubscriptionProgress: @unchecked Sendable {
     }
   }
 
+  /// Stores the offset after the last batches, which have failed, as the next successful batch would.
+  func passFailedBatches() throws {
+    try monitor.withLock {
+      let offset: Int = handled
+      guard receipts.isEmpty, pauseCount == 0, offset > storedOffset.load(ordering: .relaxed) else { return }
+      try store?.store(offset)
+      storedOffset.store(offset, ordering: .relaxed)
+    }
+  }
+
   /// Stores no offset of a batch until `resume`.
   func pause() { monitor.withLock { pauseCount += 1 } }
 
