@@ -97,6 +97,42 @@ import Weir
     }
   }
 
+  @Test func nothingIsDroppedOrClearedForGood() throws {
+    try withHome { home in
+      let session = Session(in: try Workspace(home: home, messages: { _ in }))
+      try session.execute(
+        """
+        own = table([1] as x); share table([1] as x) as common; createCatalog('c1')
+        enableTableShareAndPersistence(streamTable(1:0, [`x], [INT]), `kept)
+        go
+        kept.append!(own)
+        """)
+      let writes: [String] = [
+        "drop table own", "drop table common", "undef(`common, SHARED)", "share table([2] as x) as common",
+        "dropStreamTable(`kept)", "clearTablePersistence(kept)", "disableTablePersistence(kept)", "dropCatalog('c1')",
+        "createCatalog('c2')",
+      ]
+      for write in writes { expectError(.unsupported) { try session.transaction { try session.evaluate(write) } } }
+      let sums: Script = "[sum(own.x), sum(common.x), getPersistenceMeta(kept).totalSize, size(getAllCatalogs())]"
+      #expect(try session.query(sums, as: Int.self) == [1, 1, 1, 1])
+    }
+  }
+
+  @Test func searchTablesAndEventEnginesAreRefused() throws {
+    try session.execute(
+      """
+      hape("start havenask")
+      found = createSearchTable("found", table(1:0, `id`text, [INT, STRING]), `id, `text)
+      class Order { id :: INT; def Order(n) { id = n } }
+      class Watch : CEPMonitor { def onload() {} }
+      engine = createCEPEngine("orders", <Watch()>, table(1:0, `type`bytes, [STRING, BLOB]), [Order])
+      """)
+    for write in ["insert into found values (1, `a)", "appendEvent(engine, Order(1))"] {
+      expectError(.unsupported) { try session.transaction { try session.evaluate(write) } }
+    }
+    #expect(try session.query("select id from found").isEmpty)
+  }
+
   @Test func anAsyncSessionHasTransactionsToo() async throws {
     let shared = AsyncSession(in: workspace)
     try await shared.transaction { try $0.append([Row(x: 2)], to: "t") }

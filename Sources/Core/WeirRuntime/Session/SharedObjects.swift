@@ -202,6 +202,7 @@ extension SessionContext {
     // The table that has the name loses it.
     if known != value.bits {
       if known != nil {
+        try TableTransaction.requireNoStrictOne(toChange: "a shared name")
         try checkReplication(of: name)
         try site.services.willReplace(name)
       }

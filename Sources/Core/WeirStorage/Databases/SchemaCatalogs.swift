@@ -101,6 +101,7 @@ package final class SchemaCatalogs: Sendable {
   // MARK: Changes
 
   private func change(_ body: (inout [String: [String: String]]) throws -> Void) throws {
+    try TableTransaction.requireNoStrictOne(toChange: "a catalog")
     try lock.withLock { try changeAlone(body) }
   }
 

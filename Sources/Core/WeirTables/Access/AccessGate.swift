@@ -25,8 +25,13 @@ package enum AccessGate {
   package static func require(
     _ access: TableAccess, to object: @autoclosure () -> SecuredObject, for principal: Principal? = nil
   ) throws {
-    if access != .read, access != .describe, TableTransaction.isRunning, [.wide, .search].contains(object().kind) {
-      try TableTransaction.requireNoStrictOne(toChange: "a wide table or search table")
+    if access != .read, access != .describe, TableTransaction.isRunning {
+      switch object().kind {
+      case .wide, .search: try TableTransaction.requireNoStrictOne(toChange: "a wide table or search table")
+      case .catalog: try TableTransaction.requireNoStrictOne(toChange: "a catalog")
+      case .shared where access == .drop: try TableTransaction.requireNoStrictOne(toChange: "a shared name")
+      case .shared, .partitioned, .series: break
+      }
     }
     guard isActive, let principal = principal ?? Principal.current else { return }
     if let refusal = try principal.policy.refusal(access, to: object(), for: principal.identity) { throw refusal }

@@ -81,6 +81,7 @@ final class MQTTPublisher: SessionlessObject, RowTarget, StreamEndpoint, TextRep
   func columnShape() -> TableSnapshot { shape }
 
   func append(_ columns: [Vector]) throws -> Int {
+    try TableTransaction.requireNoStrictOne(toChange: "an MQTT topic")
     let rows = try TableSnapshot(names: shape.names, columns: try Table.converted(columns, for: shape, kind))
     // Any task may append, so the formatter cannot use the session that made the publisher.
     let session = factory.makeSession(at: site)

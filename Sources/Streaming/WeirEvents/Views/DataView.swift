@@ -108,6 +108,7 @@ final class DataView: ReportingEngine, RowTarget, ReadableRows, TextRepresentabl
   // MARK: Changes
 
   func append(_ given: [Vector]) throws -> Int {
+    try TableTransaction.requireNoStrictOne(toChange: "a stream engine")
     let expected = try columnShape()
     guard given.count == expected.columns.count, given.allSatisfy({ $0.count == given[0].count }) else {
       throw KernelError.shape("the data view '\(name)' expects the columns \(expected.names.joined(separator: ", "))")

@@ -9,6 +9,7 @@ extension StreamCatalog {
         + "[flushMode=0], [preCache], [cachePurgeTimeColumn], [cachePurgeInterval], [cacheRetentionTime])",
       sharesUnder: "tableName"
     ) { call in
+      try TableTransaction.requireNoStrictOne(toChange: "the files of a stream table")
       let (table, name) = (try streamTable(call), try call.string(1))
       let purge = try purge(call, usualRows: cacheRows)
       let loadedRows = try call.number("preCache") ?? purge?.rowsMax
@@ -28,6 +29,7 @@ extension StreamCatalog {
       "enableTablePersistence(table, [asynWrite=true], [compress=true], [cacheSize], [retentionMinutes=1440], [flushMode=0], "
         + "[cachePurgeTimeColumn], [cachePurgeInterval], [cacheRetentionTime], [preCache])"
     ) { call in
+      try TableTransaction.requireNoStrictOne(toChange: "the files of a stream table")
       let table = try streamTable(call)
       try table.require(.alter)
       guard !table.isReplicated else {
@@ -44,12 +46,14 @@ extension StreamCatalog {
       return .missing
     },
     Builtin("disableTablePersistence(table)") { call in
+      try TableTransaction.requireNoStrictOne(toChange: "the files of a stream table")
       let table = try persistedTable(call)
       try table.require(.alter)
       try PersistenceBoard.of(call.session).release(table)
       return .missing
     },
     Builtin("clearTablePersistence(table)") { call in
+      try TableTransaction.requireNoStrictOne(toChange: "the files of a stream table")
       let (table, board) = (try streamTable(call), try PersistenceBoard.of(call.session))
       try table.require(.delete)
       if table.sink is TablePersistence {

@@ -131,6 +131,7 @@ final class DropTableAction: Action {
       if let slot = scope.slot(of: name), frame.locals[slot].isAnyTable {
         frame.locals[slot] = .missing
       } else if session.globals.value(name)?.isAnyTable == true {
+        do { try TableTransaction.requireNoStrictOne(toChange: "the set of tables") } catch { throw placed(error) }
         session.globals.remove(name)
       } else if session.shared.isTable(name) {
         do { try session.removeShared(name) } catch { throw placed(error) }
