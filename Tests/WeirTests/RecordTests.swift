@@ -226,6 +226,21 @@ import Weir
     #expect(try session.query("t").first?.decode(Device.self) == devices[0])
     #expect(try session.query("t", as: Plain.self).map(\.deviceId) == [nil, nil])
     #expect(try Rows(encoding: devices).columnNames == ["device_id", "home_url_path", "line2"])
+    #expect(try session.query("t", as: Device?.self) == devices)
+  }
+
+  @Test func keysInSnakeCaseFindTagsAsTheyFindColumns() throws {
+    struct Sample: Codable, Equatable, SnakeCaseRecord {
+      var tbName: String, groupId: Int, siteName: String, line2: Int, ts: Timestamp, phaseA: Double
+    }
+    let session = Session()
+    try session.execute("set timezone 'UTC'; create database d")
+    try session.execute(
+      "create stable d.s (ts timestamp, phase_a double) tags (groupId int, site_name varchar(8), line_2 int)")
+    let time = try session.query("2024.01.01T00:00:00.000", as: Timestamp.self)[0]
+    let samples = [Sample(tbName: "a", groupId: 1, siteName: "x", line2: 2, ts: time, phaseA: 0.5)]
+    try session.append(samples, to: "d.s")
+    #expect(try session.query("select tbname, * from d.s", as: Sample.self) == samples)
   }
 
   @Test func aReplicatedTableTakesRowsThroughItsLeader() throws {

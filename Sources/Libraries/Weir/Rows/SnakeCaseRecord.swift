@@ -11,13 +11,22 @@ import WeirTables
 /// column gets the key in snake case: `deviceId` and `deviceID` become `device_id`.
 public protocol SnakeCaseRecord {}
 
+extension Optional: SnakeCaseRecord where Wrapped: SnakeCaseRecord {}
+
 extension TableSnapshot {
   /// The column of a key of a record.
   func columnIndex(key: String, inSnakeCase: Bool) -> Int? {
-    if let index = columnIndex(key) { return index }
-    guard inSnakeCase else { return nil }
+    columnIndex(key) ?? (inSnakeCase ? names.firstIndex(ofSnakeCaseKey: key) : nil)
+  }
+}
+
+extension [String] {
+  /// The position of the name that a key of a `SnakeCaseRecord` means.
+  func firstIndex(ofSnakeCaseKey key: String) -> Int? {
+    let small: [String] = map { $0.lowercased() }
     let letters: String = key.lowercased().filter { $0 != "_" }
-    return columnIndex(key.inSnakeCase) ?? names.firstIndex { $0.lowercased().filter { $0 != "_" } == letters }
+    return small.firstIndex(of: key.lowercased()) ?? small.firstIndex(of: key.inSnakeCase)
+      ?? small.firstIndex { $0.filter { $0 != "_" } == letters }
   }
 }
 

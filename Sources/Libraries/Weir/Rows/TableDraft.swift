@@ -84,7 +84,12 @@ final class TableDraft {
     let known = shape.flatMap { shape in
       shape.columnIndex(key: key, inSnakeCase: isSnakeCase).map { (shape.names[$0], shape.columns[$0]) }
     }
-    let name = known?.0 ?? (isSnakeCase ? key.inSnakeCase : key)
+    var name = known?.0 ?? key
+    if known == nil, isSnakeCase {
+      // The shape of a time-series table has no tags.
+      let others = series?.names ?? []
+      name = others.firstIndex(ofSnakeCaseKey: key).map { others[$0] } ?? key.inSnakeCase
+    }
     if known == nil, !takesOtherColumns {
       refuse(.name, "there is no column `\(key)` among \(shape?.names.joined(separator: ", ") ?? "")")
     } else if names.contains(name) {

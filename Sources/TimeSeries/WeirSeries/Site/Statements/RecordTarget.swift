@@ -11,6 +11,8 @@ package struct RecordTarget {
   private let site: SeriesSite
   private let session: SessionContext
   private let name: QualifiedName
+  /// The names of the columns and tags, and `tbname`.
+  package let names: [String]
   /// The names of the VARBINARY columns and tags, in small letters. Their values are `BinaryText`.
   package let binaryColumns: Set<String>
   /// The names of the TIMESTAMP columns and tags, in small letters.
@@ -30,6 +32,7 @@ package struct RecordTarget {
     self.site = site
     self.session = session
     self.name = name
+    names = columns.map(\.name) + ["tbname"]
     binaryColumns = Set(columns.filter { $0.type.kind == .varbinary }.map { $0.name.lowercased() })
     timeColumns = Set(columns.filter { $0.type.form == .time }.map { $0.name.lowercased() })
     showsUTC = site.zone(of: session).isUTC
