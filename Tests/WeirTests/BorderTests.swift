@@ -69,6 +69,8 @@ import WeirFoundation
       #expect(try session.query(script, as: String?.self) == [reading.s])
       #expect(try #require(try session.execute(script)).decode(String?.self) == reading.s)
     }
+    let column = try #require(try session.execute("exec s from d.t"))
+    #expect(try (0..<4).map { try column[$0].decode(String?.self) } == Self.readings.map(\.s))
   }
 
   @Test(arguments: ["ms", "us", "ns"]) func aFunctionGetsAndGivesInstants(precision: String) throws {

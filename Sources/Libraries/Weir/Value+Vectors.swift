@@ -1,3 +1,4 @@
+import WeirSeries
 import WeirTables
 
 // Vectors: reading their columns, and new ones.
@@ -32,6 +33,9 @@ extension Value {
     // A row that exists fails only when memory does not hold its names.
     if form == .table { return try? Value(Indexing.read(content, .long(index))) }
     let vector = content.vector ?? content.pair?.elements ?? content.set?.elements
+    if let strings = vector as? StringVector, strings.bytes(at: index).isEmpty, !strings.isNull(at: index) {
+      return Value(strings.cell(at: index), origins: [.emptyText], caveats: Caveats())
+    }
     return vector.map { Value($0.cell(at: index)) }
   }
 
