@@ -66,6 +66,20 @@ import WeirRuntime
     await #expect(throws: WeirError.self) { try await shared.execute("sleep(600000)") }
   }
 
+  @Test func repeatedScriptsAndTransactionsObeyThePolicy() throws {
+    let host = Session()
+    try host.evaluate("share table(1:0, [`x], [LONG]) as t")
+    let closed = try Session(beside: host, policy: Policy())
+    let limited = try Session(beside: host, policy: Policy(timeLimit: .milliseconds(50)))
+    for _ in 0..<2 {
+      #expect(refusal { try closed.transaction { try closed.execute("setMaxMemSize(\(8))") } } == "no-privilege")
+      expectError(.interrupted, "time limit") {
+        try limited.transaction { try limited.execute("insert into t values (1); sleep(\(600_000))") }
+      }
+    }
+    #expect(try host.query("size(t)", as: Int.self) == [0])
+  }
+
   @Test func anInvalidPolicyIsRejected() {
     expectError(.value, "host:port") { try Session(policy: Policy(hosts: ["http://a"])) }
     expectError(.value, "time limit") { try Session(policy: Policy(timeLimit: .zero)) }

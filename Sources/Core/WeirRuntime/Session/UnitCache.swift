@@ -15,9 +15,12 @@ package final class UnitCache {
     private let catalog: String
     private let series: (any TimeSeriesStatements)?
     private let databaseChanges: Int?
+    /// The functions of a text keep the policy under which it was read.
+    private let policy: SessionPolicy?
 
     init(_ text: String, in session: SessionContext) throws {
       self.text = text
+      policy = session.policy
       series = session.timeSeries
       databaseChanges = series?.databaseChanges
       unit = try PreparedUnit(text, name: "script", in: session)
@@ -29,7 +32,7 @@ package final class UnitCache {
     /// Equal strings of Swift may have different bytes, which a literal would keep.
     func holds(for other: String, in session: SessionContext) -> Bool {
       meanings.hold(in: session) && databaseChanges == series?.databaseChanges
-        && database == session.timeSeriesDatabase && catalog == session.schemaCatalog
+        && database == session.timeSeriesDatabase && catalog == session.schemaCatalog && policy === session.policy
         && text.utf8.elementsEqual(other.utf8)
     }
   }
