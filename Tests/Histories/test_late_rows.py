@@ -11,6 +11,7 @@ FIRST, ROUNDS, TABLES = 1_700_000_000_000, 120, 4
 SCHEMA = """create database results; create database d; use d;
 create stable m (ts timestamp, s int, v int, w varchar(8)) tags (g int);"""
 ITEMS = ["count(*) n, avg(v * 0.25) a, first(w) b, max(v) c", "count(v) n, stddev(v) a", "min(v) a, w, ts picked"]
+PARTITIONS = ["", "partition by g", "partition by tbname", "partition by s"]
 # The window in the 3.3 syntax and in the 3.4 syntax, and whether it needs a partition for each table.
 WINDOWS = [
     ("interval(30s)", "interval(30s) sliding(30s)", False),
@@ -32,10 +33,10 @@ def run(weir: Process, *statements: str) -> list:
 
 def stream(chance: random.Random, name: str) -> str:
     older, newer, by_table = chance.choice(WINDOWS)
-    partition = "partition by tbname" if by_table else chance.choice(["", "partition by g", "partition by tbname"])
+    partition = "partition by tbname" if by_table else chance.choice(PARTITIONS)
     items = chance.choice(ITEMS[:2] if "fill" in older else ITEMS)
     if chance.random() < 0.3:
-        partition = "partition by tbname" if "count" in newer else partition
+        partition = "partition by tbname" if "count" in newer or partition.endswith(" s") else partition
         options = chance.choice(["delete_recalc", "watermark(15s)", "event_type(window_open|window_close)"])
         return (
             f"create stream {name} {newer} from m {partition} stream_options({options}) into results.{name} as "
@@ -59,7 +60,7 @@ def rows(chance: random.Random, table: int, rounds) -> str:
     return f"c{table} values " + " ".join(values)
 
 
-def change(chance: random.Random, ends: list[int]) -> str:
+def change(chance: random.Random, ends: list[int], is_virtual: bool) -> str:
     table, some = chance.randrange(TABLES), chance.randrange(-20, ROUNDS)
     late = chance.sample(range(-20, ROUNDS), chance.randint(1, 3))
     kind = chance.choice(["late", "late", "backlog", "backlog", "mixed", "delete", "tag"])
@@ -69,6 +70,10 @@ def change(chance: random.Random, ends: list[int]) -> str:
         first, name = FIRST + some * 10_000, chance.choice([f"c{table}", "m"])
         return f"delete from {name} where ts between {first} and {first + chance.choice([9, 50_000])};"
     if kind == "tag" and chance.random() < 0.4:
+        if is_virtual:
+            return f"alter vtable v{table} " + chance.choice(
+                ["set tag g = 2", f"alter column v set c{some % TABLES}.v"]
+            )
         return f"alter table c{table} set tag g = {chance.randrange(3)}"
     ends[table] += 9
     backlog = rows(chance, table, range(ends[table] - 9, ends[table]))
@@ -79,9 +84,17 @@ def change(chance: random.Random, ends: list[int]) -> str:
 def test_evicted_windows_change_as_those_in_memory(seed):
     chance, names = random.Random(seed), [f"s{number}" for number in range(6)]
     tables = "".join(f"create table c{child} using m tags ({child // 2});" for child in range(TABLES))
+    is_virtual = seed % 3 == 2
+    if is_virtual:
+        tables += "create stable vm (ts timestamp, s int, v int, w varchar(8)) tags (g int) virtual 1;" + "".join(
+            f"create vtable v{n} (s from c{n}.s, v from c{n}.v, w from c{n // 2 * 2}.w) using vm tags ({n // 2});"
+            for n in range(TABLES)
+        )
     ends = [ROUNDS, 0, ROUNDS, 40]
     with Process() as plain, Process(environment={"WEIR_EXECUTION_MODE": "eager"}) as flushed:
         statements = [SCHEMA + tables, *(stream(chance, name) for name in names)]
+        if is_virtual:
+            statements = [text.replace(" from m ", " from vm ") for text in statements]
         statements += ["insert into " + rows(chance, table, range(end)) for table, end in enumerate(ends) if end]
         for weir in (plain, flushed):
             assert not weir.run(statements[0])[0].error
@@ -96,12 +109,34 @@ def test_evicted_windows_change_as_those_in_memory(seed):
                 )
             if step == 0 or chance.random() < 0.5:
                 run(flushed, "flush database d")
-            statements = [change(chance, ends) for _ in range(chance.randint(1, 3))]
+            statements = [change(chance, ends, is_virtual) for _ in range(chance.randint(1, 3))]
             if chance.random() < 0.15:
                 for weir in (plain, flushed):
                     run(weir, statements[0])
                 flushed.restart(kill=chance.random() < 0.5)
                 statements = statements[1:]
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "insert into c0 values (102000, 0, 7, 'w') (102000, 1, 8, 'w')",
+        "insert into c0 values (101000, 0, 7, 'w')",
+        "delete from c0 where ts = 101000",
+    ],
+)
+def test_an_old_row_of_a_stream_that_is_partitioned_by_a_column(statement):
+    # The sessions of the second partition are longer, so its anchors are further from the row.
+    times = [(first + 1000 * s, s) for s in (0, 1) for first in range(0, 2_000_000, 20_000)]
+    times += [(time, 1) for time in range(105_500, 900_000, 3000)]
+    query = "select _wstart t, count(*) n, sum(v) total, s from m partition by s session(ts, 5s)"
+    with Process(environment={"WEIR_EXECUTION_MODE": "eager"}) as weir:
+        assert not weir.run(SCHEMA.replace("database d", "database d keep 36500"))[0].error
+        load = "insert into c0 using m tags (0) values " + " ".join(f"({time}, {s}, 1, 'w')" for time, s in times)
+        create = f"create stream x trigger at_once ignore expired 0 ignore update 0 into results.x as {query}"
+        run(weir, create, load, "flush database d", statement)
+        found, expected = run(weir, "select t, n, total, s from results.x", query)
+        assert sorted(found.data) == sorted(expected.data)
 
 
 @pytest.mark.optimised

@@ -15,9 +15,10 @@ extension WindowStreamCore {
   /// - Returns: the other rows. Those that were taken have left `StreamSource.pendingSteps`.
   func takeDistantRows(of input: StreamInput, now: Int64, take: (StreamInput) throws -> Void) throws -> StreamInput {
     guard states.hasHorizons, safeTick > .min, !input.isMove, !agenda.clockRule.isForced, book.anchorSpanMin() == 0,
-      input.deleted == nil && input.replaced == nil || partitionsFollowFromTags && !book.hasMovedRows,
-      case .input? = source.pendingSteps.first?.work, !source.store.isVirtual, input.earliestTick < safeTick
+      case .input? = source.pendingSteps.first?.work, input.earliestTick < safeTick, removesFromKnownPartitions(input)
     else { return input }
+    // `StoredIntervals` notes the results of such a virtual table in the state that a detached book discards.
+    if recomputesWindows, historyEnd != nil || ledger.hasUntreatedRows { return input }
     let tick: Int64 = clock.precision.ticks(ofNanoseconds: now)
     try lowerHorizons(before: [:], now: tick)
     var rest: StreamInput = input
@@ -55,10 +56,23 @@ extension WindowStreamCore {
     }
   }
 
+  /// Whether each row that an input removes was counted in the partition that its values give.
+  private func removesFromKnownPartitions(_ input: StreamInput) -> Bool {
+    guard input.deleted != nil || input.replaced != nil else { return true }
+    guard ledger.formerTags.isEmpty, !book.hasMovedRows else { return false }
+    // An update that may be ignored marks its row, which may then be in any partition.
+    return partitionsFollowFromTags
+      || (input.replaced == nil || countsRowsAgain) && input.deleted.map(spreadTables)?.isEmpty != false
+  }
+
+  private func keys(of input: StreamInput) -> Set<RowLedger.Key> {
+    Set(input.allRows.flatMap { $0.ledgerKeys(query.encoder) })
+  }
+
   /// The step of a trigger also has the rows of other partitions.
   private func pendingSteps(without part: StreamInput) throws -> ArraySlice<StreamStep> {
     guard let step = source.pendingSteps.first, case .input(let whole) = step.work else { return source.pendingSteps }
-    let taken: Set<RowLedger.Key> = Set(part.allRows.flatMap { $0.ledgerKeys(query.encoder) })
+    let taken: Set<RowLedger.Key> = self.keys(of: part)
     let rest: StreamInput = try whole.selecting { rows in
       let keys: [RowLedger.Key] = rows.ledgerKeys(query.encoder)
       var rows: SeriesSource.Rows = rows
@@ -142,7 +156,9 @@ extension WindowStreamCore {
         return rows
       }
     }
-    return (try part(isTaken: true), try part(isTaken: false))
+    let parts: (part: StreamInput, others: StreamInput) = (try part(isTaken: true), try part(isTaken: false))
+    // The versions of a row may be in several partitions, but they leave the pending steps together.
+    return partitionsFollowFromTags || keys(of: parts.part).isDisjoint(with: keys(of: parts.others)) ? parts : nil
   }
 
   /// Whether the rows before a tick shield the later windows from a change at a time. The first window after the change
