@@ -15,6 +15,7 @@ import websocket
 from conftest import Server
 
 TYPES = {"bool": (1, "?"), "int": (4, "i"), "float": (6, "f"), "double": (7, "d"), "time": (9, "q")}
+TYPES["int unsigned"] = (13, "I")
 KEEP = "keep"
 
 
@@ -50,6 +51,13 @@ def test_a_series_of_an_earlier_release_keeps_its_table(weir: Server) -> None:
     write(weir, r"m,who=x\\y v=1 1" + "\nm,a=2,B=1 v=2 1")
     assert rows(weir, "select count(*) from information_schema.ins_tables where stable_name = 'm'") == [[2]]
     assert rows(weir, "select who, v from m order by v") == [[r"x\\y", 1], [None, 2]]
+
+
+def test_a_child_that_a_tag_has_named_in_an_earlier_release_keeps_its_lines(weir: Server) -> None:
+    # Release 0.8.0 gave this name and tag to the line with two backslashes.
+    write(weir, r"m,who=x\\\\y v=1 1", "&table_name_key=who")
+    write(weir, r"m,who=x\\y v=2 2" + "\n" + r"m,who=x\\z v=3 3", "&table_name_key=who")
+    assert rows(weir, "select tbname, v from m order by v") == [[r"x\\y", 1], [r"x\\y", 2], [r"x\z", 3]]
 
 
 def test_a_child_has_the_name_that_tdengine_gives(weir: Server) -> None:
@@ -160,6 +168,13 @@ def test_a_selected_parameter_keeps_its_type(weir: Server) -> None:
     statement = Statement(weir, "select ? a, ?, ? c from t")
     statement.run(("int", [1]), ("bool", [True]), ("time", [5]))
     assert statement.act("stmt2_result", stmt_id=statement.number)["fields_types"] == [4, 1, 9]
+
+
+def test_an_ordinary_query_selects_an_unsigned_parameter(weir: Server) -> None:
+    rows(weir, "share table(1 2 as v) as ordinary")
+    statement = Statement(weir, "select ? a from ordinary")
+    statement.run(("int unsigned", [4_000_000_000]))
+    assert statement.act("stmt2_result", stmt_id=statement.number)["fields_types"] == [5]
 
 
 def test_a_prepared_insert_keeps_its_columns(weir: Server) -> None:

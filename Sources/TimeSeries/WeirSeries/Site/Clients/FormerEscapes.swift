@@ -9,14 +9,14 @@ import WeirTables
 /// that way if it has no other reading, or if the database has a table, tag or column that was named so.
 struct FormerEscapes {
   private let unit: Int64
-  private let target: (database: String, session: SessionContext)?
+  private let target: LineParser.Target?
   /// By the names of a line in both readings.
   private var decided: [[[UInt8]]: (series: LineSeries, isFormer: Bool)] = [:]
 
   /// The key of a line's series, and the names of its fields.
   private typealias Reading = (key: TextBytes, fields: [[UInt8]])
 
-  init(unit: Int64, target: (database: String, session: SessionContext)?) {
+  init(unit: Int64, target: LineParser.Target?) {
     self.unit = unit
     self.target = target
   }
@@ -61,12 +61,15 @@ struct FormerEscapes {
 
   /// - Parameter fields: the names that only the former reading has.
   private func isStored(_ old: LineSeries, fields: [[UInt8]], besides new: LineSeries) throws -> Bool {
-    guard let (name, session) = target else { return false }
+    guard let (name, tableNameKey, session) = target else { return false }
     let site: SeriesSite = SeriesSite.of(session)
     return try site.withLock(on: .databases([name]), reads: false) {
       guard let family = site.database(name)?.superTable(old.measurement) else { return false }
       if old.measurement != new.measurement { return true }
-      if old.escapedName != new.escapedName, try family.ordinal(of: old.escapedName) != nil { return true }
+      let child: String = old.name(givenBy: tableNameKey) ?? old.escapedName
+      if child != new.name(givenBy: tableNameKey) ?? new.escapedName, try family.ordinal(of: child) != nil {
+        return true
+      }
       let tags: [String] = old.tags.map(\.name).filter { tag in !new.tags.contains { $0.name == tag } }
       return tags.contains { family.tags.index(of: $0) != nil }
         || fields.contains { family.columns.index(of: ForeignBytes.text($0)) != nil }

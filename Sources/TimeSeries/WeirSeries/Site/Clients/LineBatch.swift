@@ -197,6 +197,9 @@ final class LineSeries {
     return "t_" + NoticeFormat.hexDigits(sum.high, sum.low)
   }
 
+  /// The name that a tag gives to the child table; nil without that tag.
+  func name(givenBy key: String?) -> String? { tags.first { $0.name == key }.map { Self.withoutDots($0.value) } }
+
   /// A further name, for a series whose other names are those of other series.
   var spareName: String { Self.name(of: Array(escapedName.utf8)) }
 

@@ -9,6 +9,9 @@ import WeirTables
 /// A parser remembers the series of earlier batches, so that a known one costs a single lookup. One thread at a time
 /// uses it.
 package final class LineParser {
+  /// Where the points will go. See `LineBatch.tableNameKey`.
+  package typealias Target = (database: String, tableNameKey: String?, session: SessionContext)
+
   private var all: [LineSeries] = []
   /// Indices in `all`, by the hash of the key. After a collision the later one replaces the earlier one.
   private var known: [UInt64: Int] = [:]
@@ -43,9 +46,7 @@ package final class LineParser {
   ///   - now: the time of the first line without a timestamp, in nanoseconds. Each further one is a nanosecond later.
   ///   - target: the database that will get the points. It decides what two backslashes mean in its older series.
   /// - Throws: `.value` with the number of the first invalid line.
-  package func parse(
-    _ text: [UInt8], unit: Int64, now: Int64, for target: (database: String, session: SessionContext)? = nil
-  ) throws -> LineBatch {
+  package func parse(_ text: [UInt8], unit: Int64, now: Int64, for target: Target? = nil) throws -> LineBatch {
     if knownBytes > Self.knownBytesMax {
       (all, known, successors) = ([], [:], [])
       (previous, knownBytes) = (0, 0)

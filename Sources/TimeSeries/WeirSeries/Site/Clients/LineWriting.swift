@@ -92,7 +92,7 @@ private struct LinePlan {
         ordinals.append(child.ordinal)
         continue
       }
-      let given: String? = series.tags.first { $0.name == tableNameKey }.map { LineSeries.withoutDots($0.value) }
+      let given: String? = series.name(givenBy: tableNameKey)
       let known: Int? = try family.flatMap { family -> Int? in
         guard let given else { return try Self.child(of: series, in: family) }
         return try family.ordinal(of: given)

@@ -13,8 +13,8 @@ package struct PreparedStatement {
   private let pieces: [String]
   /// Nil for other statements than `insert … values` on time-series tables.
   package private(set) var insert: PreparedInsert?
-  /// The names of the parameters that are whole items of a query, with whether the item has an alias.
-  private var items: [String: Bool] = [:]
+  /// The last statement, if that is a query.
+  private var query: SelectStatement?
 
   package var parameterCount: Int { pieces.count - 1 }
   package var text: String { pieces.joined(separator: "?") }
@@ -35,9 +35,7 @@ package struct PreparedStatement {
     }
     if case .expression(let expression)? = parsed.unit.statements.last?.kind, case .select(let query) = expression.kind
     {
-      for item in query.items {
-        if let name = item.expression.seriesName { items[name.text] = !item.aliases.isEmpty }
-      }
+      self.query = query
     }
     guard parameterCount > 0, parsed.unit.statements.count == 1,
       case .insert(let statement) = parsed.unit.statements[0].kind, case .values = statement.targets[0].rows
@@ -100,6 +98,7 @@ package struct PreparedStatement {
   ) throws -> Value {
     guard values.count == parameterCount else { throw Self.wrongCount(values.count, parameterCount, "parameters") }
     guard values.allSatisfy({ $0.count == 1 }) else { throw KernelError.arguments("a query takes one row of values") }
+    let items: [String: Bool] = boundItems(in: session)
     defer { for index in values.indices { session.globals.remove(Self.name(index)) } }
     let text = joined { index in
       // A variable cannot tell the empty string from null.
@@ -111,6 +110,19 @@ package struct PreparedStatement {
       return "cast(\(name) as \(type))" + (hasAlias ? "" : " as \(name)")
     }
     return try body(text)
+  }
+
+  /// The parameters that are whole items of the query, with whether the item has an alias. Empty for an ordinary
+  /// query, which does not know TDengine's types.
+  private func boundItems(in session: SessionContext) -> [String: Bool] {
+    guard let query else { return [:] }
+    var items: [String: Bool] = [:]
+    for item in query.items where ParameterLiterals.isPrepared(item.expression.seriesName) {
+      items[item.expression.seriesName?.text ?? ""] = !item.aliases.isEmpty
+    }
+    guard !items.isEmpty, SeriesSite.of(session).understands(query) else { return [:] }
+    let scope: Scope = Scope(enclosing: nil, isTopLevel: true)
+    return query.source.map { Lowerer(session: session).isTimeSeries($0, scope) } == false ? [:] : items
   }
 
   /// By their codes, the types of numbers that a variable does not keep.
