@@ -162,3 +162,16 @@ def test_an_older_segment_stays_as_it_is_beside_a_new_one() -> None:
         seriesTable("d.t").append!(table(timestamp(r) as ts, s as state, s as serial, s as code)); flush database d""")
     assert run("exec count(state) from d.t where state is not null") == "8000"
     assert old.read_bytes() == data and data.endswith(b"weirseg2")
+
+
+def test_a_compaction_gives_summaries_to_an_older_segment_once() -> None:
+    with tarfile.open(SAMPLES / "segment-dictionaries/home.tar.gz") as archive:
+        archive.extractall("home", filter="data")
+    query = "select count(state), count(serial), count(code), max(ts) from d.t"
+    before = run(query)
+    assert segment().read_bytes().endswith(b"weirseg2")
+    run("compact database d")
+    new = segment()
+    assert new.read_bytes().endswith(b"weirseg3") and run(query) == before
+    run("compact database d")
+    assert segment() == new
