@@ -35,7 +35,7 @@ def totals(*targets):
 def test_only_later_statements_get_the_new_rules(run, flush, tmp_path):
     assert run(flush, *totals("sums", "held")) == (["[2,2]", "[]"], "")
     # Release 0.7.0 rejects this mark as that of a newer release.
-    assert [b"weirmap5" in path.read_bytes()[:64] for path in tmp_path.glob("series/journal*.log")] == [True]
+    assert [b"weirmap6" in path.read_bytes()[:64] for path in tmp_path.glob("series/journal*.log")] == [True]
     # The latest stored row of `b` is at 13000, and `c` has none.
     inserts = "insert into b values (2000, 5000, 1) (22000, 100, 1); insert into c (ts, v) values (3000, 300);"
     assert run(inserts + flush, *totals("sums"))[0] == ["[2,2,100,300]"]

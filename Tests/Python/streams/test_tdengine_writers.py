@@ -262,7 +262,13 @@ def test_the_sample_home_keeps_the_names_of_its_topic(server: Server) -> None:
     with tarfile.open(Path(__file__).parents[2] / "StoredFormats/topic-names/home.tar.gz") as archive:
         archive.extractall(server.directory / "home", filter="data")
     rows(server.start(), "insert into p values (2, 7, 8)")
-    assert consumed(server, "f", "g", 3) == [(5, 9, None, 1), (6, 9, None, 1), (7, 8, None, 1)]
+    assert consumed(server, "f", "g", 4) == [(5, 9, None, 1), (6, 9, None, 1), (None, 4, None, 1), (7, 8, None, 1)]
+
+
+def test_a_message_that_is_made_again_from_an_earlier_journal_has_whole_rows(server: Server) -> None:
+    with tarfile.open(Path(__file__).parents[2] / "StoredFormats/topic-names/home9.tar.gz") as archive:
+        archive.extractall(server.directory / "home", filter="data")
+    assert consumed(server.start(), "f", "g", 3) == [(1, 2), (3, 2), (3, 4)]
 
 
 def test_a_topic_on_a_super_table_takes_a_condition_on_tags(weir: Server) -> None:

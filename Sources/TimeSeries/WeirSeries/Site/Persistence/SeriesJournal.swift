@@ -37,9 +37,9 @@ final class SeriesJournal {
   /// The size of the file below which a failed renewal is not tried again.
   private var retryBytes = 0
 
-  /// The mark of the file is `weirmap5` for an image of format 9, `weirmap4` for formats 6 to 8, `weirmap3` for
-  /// formats 4 and 5, `weirmap2` for format 3, and `weirmap1` for format 2.
-  private static let version = 5
+  /// The mark of the file is `weirmap6` for an image of format 10, `weirmap5` for format 9, `weirmap4` for formats 6
+  /// to 8, `weirmap3` for formats 4 and 5, `weirmap2` for format 3, and `weirmap1` for format 2.
+  private static let version = 6
   /// The first version with the present `JournalLayout`. The first journal has no image, so it keeps this mark.
   private static let layoutVersion = 4
   static let format = JournalLayout.presentFormat

@@ -32,8 +32,8 @@ struct JournalRows {
     encoder.add(UInt32(rows.count))
     encoder.add(UInt32(rows.columns.count))
     for (index, column) in rows.columns.enumerated() {
-      // Since format 10, the columns that an `update` omits have the mark 2.
-      encoder.add(UInt8(rows.omitted.contains(index) ? (rows.isUpdate ? 2 : 0) : 1))
+      // A topic delivers the stored value for the mark 0. For the mark 2, which format 10 adds, it delivers null.
+      encoder.add(UInt8(rows.omitted.contains(index) ? (rows.isUpdate ? 0 : 2) : 1))
       encoder.add(StoredType(of: column))
       if !rows.omitted.contains(index) { encoder.add(elements: column) }
     }
@@ -50,7 +50,7 @@ struct JournalRows {
     for index in 0..<Int(try decoder.number(UInt32.self)) {
       let mark: UInt8 = try decoder.number()
       let isGiven: Bool = mark == 1
-      if mark == 2 { rows.isUpdate = true }
+      if mark == 0 { rows.isUpdate = true }
       let type = try decoder.storedType()
       rows.columns.append(try isGiven ? decoder.elements(type, count: count) : type.nulls(count: count))
       if !isGiven { rows.omitted.insert(index) }
