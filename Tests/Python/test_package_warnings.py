@@ -91,6 +91,8 @@ EXAMPLES = [
 # These need a restart, a cluster, a server, a million rows or an editor, and have their tests there.
 ELSEWHERE = "partial-checkpoint repeated-results local-engine unstored-job fewer-columns join-backlog closure-copy"
 ELSEWHERE += " graph-cycle changed-state unfinished-window"
+ELSEWHERE += " unrepeatable-step result-order result-loss edited-state source-gap"
+ELSEWHERE += " mixed-zones table-format row-count renamed-columns"
 ELSEWHERE += " null-integer decimal-division table-case"
 ELSEWHERE += " taken-entries owed-entries missing-member"
 
