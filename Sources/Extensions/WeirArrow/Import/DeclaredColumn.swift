@@ -27,7 +27,7 @@ extension DeclaredColumn {
 
   /// The hint for a value that the type of `field` does not hold.
   var rangeHint: String {
-    guard let wider = field.values.widerType else { return "leave the column out" }
+    guard let wider = field.values.widerType, field.values.milliseconds != .cut else { return "leave the column out" }
     let name: String = wider.name + (wider.isDecimal ? "(0)" : "") + (field.isList ? "[]" : "")
     return "`\(Self.loaderName)` reads the column if its `schema` has the type \(name) for it"
   }

@@ -44,8 +44,12 @@ struct PageDamage: Error {
   init(_ reason: String) { self.reason = reason }
 
   func error(in path: String) -> KernelError {
-    let hint: String = "the setting `verifyParquetChecksums=false` reads such pages, whose values may be wrong"
-    return KernelError.damagedParquet(path, reason).hinting(isWrongChecksum ? hint : nil)
+    guard isWrongChecksum else { return .damagedParquet(path, reason) }
+    // The setting is part of the text, because `catch` drops hints.
+    return KernelError(
+      .io,
+      "'\(path)' is damaged (\(reason)); copy or write it again, or use the setting `verifyParquetChecksums=false` "
+        + "to read values that may be wrong")
   }
 }
 
