@@ -130,10 +130,11 @@ def test_the_first_file_with_values_decides_the_zone(ending: str) -> None:
     assert run(f"set timezone 'Europe/Berlin'\nprint(exec minute(v) from {source})") == (["[,14:30m,14:30m]"], "")
 
 
-@pytest.mark.parametrize("ending", ["parquet", "arrow", "csv"])
+@pytest.mark.parametrize("ending", ["parquet", "arrow", "csv", "jsonl"])
 def test_a_zone_beside_none_warns(ending: str) -> None:
     for day, (text, zone) in enumerate([("", None), ("Z", "UTC")]):
-        write(f"d/{day}.{ending}", f"v\n2024-03-15T13:30:00{text}\n" if ending == "csv" else {"v": zoned(zone)})
+        texts = {"csv": f"v\n2024-03-15T13:30:00{text}\n", "jsonl": json.dumps({"v": f"2024-03-15T13:30:00{text}"})}
+        write(f"d/{day}.{ending}", texts.get(ending, {"v": zoned(zone)}))
     lines, messages = run('print(exec minute(v) from "d/*")', "", "--warnings-as-errors")
     assert lines == ["[13:30m,13:30m]"]
     assert f"has a time zone in 'd/1.{ending}' and none in 'd/0.{ending}'" in messages and "[mixed-zones]" in messages
@@ -170,6 +171,27 @@ def test_a_folder_gives_the_key_that_its_file_lacks(ending: str, stored: object,
     value = f'"{wanted}"' if isinstance(stored, str) else wanted
     script = f'p = "d/*/*"; select k, v from p where k = {value}\nprint(exec v from p where k is null)'
     assert run(script) == (["k,v", f"{wanted},2", "[4]"], "")
+
+
+@pytest.mark.parametrize("ending", ["parquet", "arrow", "csv"])
+def test_a_key_with_a_zone_gets_the_zone_of_its_column(ending: str) -> None:
+    """Polars, pandas and DuckDB write these folders for one instant."""
+    stored = "k,v\n2024-03-15T09:30:00-04:00,1\n" if ending == "csv" else {"k": zoned("America/New_York"), "v": [1]}
+    write(f"d/k=2024-03-15%2009%3A30%3A00.000000-04%3A00/0.{ending}", stored)
+    for folder in ["13%3A30%3A00.000000Z", "22%3A30%3A00%2B09"]:
+        write_kind(f"d/k=2024-03-15%20{folder}/0.{ending}", {"v": [2]})
+    for setting, time in [("", "13:30m" if ending == "csv" else "09:30m"), ("set timezone 'Europe/Berlin'", "14:30m")]:
+        script = f'{setting}\nprint(exec minute(k) from "d/*/*")'
+        assert run(script, "allWarningsAsErrors=true")[0] == [f"[{time},{time},{time}]"]
+
+
+@pytest.mark.parametrize(("zone", "suffix"), [("UTC", ""), (None, "Z")])
+def test_a_key_with_a_zone_beside_none_warns(zone: str | None, suffix: str) -> None:
+    write("d/k=2024-03-14/0.parquet", {"k": zoned(zone), "v": [1]})
+    write(f"d/k=2024-03-15T13:30:00{suffix}/0.parquet", {"v": [2]})
+    lines, messages = run('print(exec minute(k) from "d")')
+    assert lines == ["[13:30m,13:30m]"] and "[mixed-zones]" in messages
+    assert f"and none in 'd/k=2024-03-{15 if zone else 14}" in messages
 
 
 def test_a_key_that_fits_no_type_of_its_column_warns() -> None:

@@ -30,7 +30,8 @@ enum JSONFiles {
       }
       return "'\(inputs[file].path)', object \(row + 1)"
     }
-    if schema == nil, files.count > 1 { try warnOfChangedKeys(in: files, of: inputs, call) }
+    let union: FileUnion = schema == nil && files.count > 1 ? Self.union(of: files, inputs) : FileUnion()
+    if let warning = union.warning() { try TextArguments.report([warning], nil, call) }
     var columns = try schema.map(JSONColumn.read) ?? JSONColumn.find(objects[...], isExact: true)
     for index in columns.indices { columns[index].zone = zone }
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
@@ -42,6 +43,9 @@ enum JSONFiles {
       guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values, zone: zone) else {
         return column.values
       }
+      if values.type != .date, let warning = try zoneWarning(for: column, in: union, rowCounts: files.map(\.count)) {
+        try TextArguments.report([warning], nil, call)
+      }
       if let row = shiftedRow {
         notices.append(
           "\(location(of: row)): `\(column.name)` is converted to UTC, because values such as "
@@ -52,9 +56,26 @@ enum JSONFiles {
     return (try Table(names: columns.map(\.name), columns: vectors), notices)
   }
 
-  private static func warnOfChangedKeys(
-    in files: [[[JSONValue.Member]]], of inputs: [TextInput], _ call: borrowing Call
-  ) throws {
+  /// The warning for a column of timestamps with a zone in only some files. The first value of each file decides.
+  private static func zoneWarning(for column: JSONColumn, in union: FileUnion, rowCounts: [Int]) throws -> TextWarning?
+  {
+    guard let index = union.names.firstIndex(of: column.name) else { return nil }
+    var firstFiles: [Int?] = [nil, nil]
+    var start: Int = 0
+    for (file, count) in rowCounts.enumerated() {
+      defer { start += count }
+      guard let row = (start..<start + count).first(where: { !column.values.isNull(at: $0) }) else { continue }
+      var text: String = column.values.text(at: row)
+      let hasZone: Bool = text.hasSuffix("Z") || text.withUTF8 { TemporalParser.offsetSeconds(in: $0) } != nil
+      if firstFiles[hasZone ? 0 : 1] == nil { firstFiles[hasZone ? 0 : 1] = file }
+    }
+    let declarations: [FileUnion.Declaration] = try ["UTC", ""].map {
+      FileUnion.Declaration(try .empty(.timestamp), zone: $0)
+    }
+    return try union.choose(index, among: declarations) { firstFiles[$0] }.warning
+  }
+
+  private static func union(of files: [[[JSONValue.Member]]], _ inputs: [TextInput]) -> FileUnion {
     var union: FileUnion = FileUnion()
     for (objects, input) in zip(files, inputs) {
       var (names, seen): ([String], Set<String>) = ([], [])
@@ -66,7 +87,7 @@ enum JSONFiles {
       }
       union.add(input.path, union.match(names, ignoresCase: false), names: names, hasRows: !objects.isEmpty)
     }
-    if let warning = union.warning() { try TextArguments.report([warning], nil, call) }
+    return union
   }
 
   private static func objects(

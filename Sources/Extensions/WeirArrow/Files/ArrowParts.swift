@@ -87,6 +87,7 @@ final class ArrowParts: FileParts {
   /// One file is no data set.
   var hasFolderKeys: Bool { paths.count > 1 }
   func rowCount(of part: Int) -> Int { files[part].rowCount }
+  func zone(of column: Int) -> String? { columns.zone(of: column) }
 
   func read(_ indices: [Int], of part: Int) throws -> [Vector] {
     try columns.read(indices, of: part, rowCount: files[part].rowCount) { stored in

@@ -46,8 +46,9 @@ package enum FileSources {
       files = isBlank ? try TextParts(paths, on: disk, in: session, skipsBlankFiles: false) : filled
     }
     if files.union.warning() != nil {
-      let keyed: PartlyStoredKeys? = try PartlyStoredKeys(files)
+      let keyed: PartlyStoredKeys? = try PartlyStoredKeys(files, in: session)
       if let keyed { files = keyed }
+      for warning in keyed?.warnings ?? [] { try session.warn(warning) }
       if let warning = files.union.warning(supplied: keyed?.supplied ?? [:]) { try session.warn(warning) }
     }
     return Cell(object: try FileTable(files, among: listed, threads: session.host.threads), kind: .resource)

@@ -21,6 +21,8 @@ protocol FileParts: Sendable {
   func read(_ columns: [Int], of part: Int) throws -> [Vector]
   /// See `PartitionView`.
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
+  /// The zone in which a column of timestamps is read. It is empty if the files declare none, and nil for text files.
+  func zone(of column: Int) -> String?
   /// Tells the user how the values of a column are changed, when a query uses it.
   /// - Throws: `.value` when warnings are errors.
   func giveNotices(of column: Int) throws
@@ -29,6 +31,7 @@ protocol FileParts: Sendable {
 extension FileParts {
   var hasFolderKeys: Bool { true }
   var storesRows: Bool { false }
+  func zone(of column: Int) -> String? { nil }
 }
 
 /// Files as a source of the engine: their columns, then the keys of their folders.

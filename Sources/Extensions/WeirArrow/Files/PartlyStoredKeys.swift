@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirRuntime
 import WeirTables
 
 /// Files of which only some store a partition key as a column: Polars does, and pandas does not. In the others, the
@@ -14,11 +15,13 @@ struct PartlyStoredKeys: ColumnFileParts {
   let shape: TableSnapshot
   /// By column, the files whose folders give its value.
   private(set) var supplied: [Int: Set<String>] = [:]
+  /// The warnings about keys whose folders have a zone while their column has none, or the reverse.
+  private(set) var warnings: [TextWarning] = []
   private let files: any FileParts
   private var keys: [Int: Key] = [:]
 
   /// Nil if the files have no such key.
-  init?(_ files: any FileParts) throws {
+  init?(_ files: any FileParts, in session: SessionContext) throws {
     guard files.hasFolderKeys else { return nil }
     self.files = files
     let paths: [String] = files.paths
@@ -28,7 +31,17 @@ struct PartlyStoredKeys: ColumnFileParts {
       let lacking: Set<String> = Set(files.union.paths(lacking: column))
       let parts: Set<Int> = Set(paths.indices.filter { lacking.contains(paths[$0]) })
       let isStored: Bool = lacking.count < files.union.files.count { $0.hasRows }
-      let own: [String] = paths.indices.map { parts.contains($0) ? texts[$0] : "" }
+      var own: [String] = paths.indices.map { parts.contains($0) ? texts[$0] : "" }
+      if isStored, columns[column].type.hasDate, columns[column].type != .date {
+        let stored: String? = files.zone(of: column)
+        if let stored, let warning = try Self.zoneWarning(of: column, in: files, zone: stored, keys: own) {
+          warnings.append(warning)
+        }
+        let name: String = (stored?.isEmpty == false ? stored : session.timeSeriesZone?.name) ?? ""
+        // A query that reads the column reports an unknown zone.
+        let zone: ArrowZone? = try? ArrowZone(name, on: session.site.host.disk)
+        own = own.map { FolderKeys.localTime($0, in: zone) ?? $0 }
+      }
       guard !parts.isEmpty, let values = try FolderKeys.values(own, beside: isStored ? columns[column] : nil) else {
         continue
       }
@@ -39,6 +52,22 @@ struct PartlyStoredKeys: ColumnFileParts {
     }
     guard !keys.isEmpty else { return nil }
     shape = TableSnapshot(differentNames: files.shape.names, columns: columns)
+  }
+
+  /// - Parameter keys: the text of each part whose folder gives the value.
+  private static func zoneWarning(
+    of column: Int, in files: any FileParts, zone: String, keys: [String]
+  ) throws -> TextWarning? {
+    let all: [FileUnion.File] = files.union.files
+    let part: Int? = keys.firstIndex { !$0.isEmpty && (FolderKeys.localTime($0, in: nil) == nil) != zone.isEmpty }
+    guard let path = part.map({ files.paths[$0] }) else { return nil }
+    let firstFiles: [Int?] = [
+      all.firstIndex { $0.hasRows && $0.index(of: column) != nil }, all.firstIndex { $0.path == path },
+    ]
+    let declarations: [FileUnion.Declaration] = [zone, zone.isEmpty ? "UTC" : ""].map {
+      FileUnion.Declaration(files.shape.columns[column], zone: $0)
+    }
+    return try files.union.choose(column, among: declarations) { firstFiles[$0] }.warning
   }
 
   var union: FileUnion { files.union }

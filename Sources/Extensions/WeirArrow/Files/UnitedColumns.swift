@@ -60,6 +60,12 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
     index < layouts[fileLayouts[file]].count ? layouts[fileLayouts[file]][index] : nil
   }
 
+  /// See `FileParts.zone(of:)`.
+  func zone(of index: Int) -> String? {
+    let fields: [ArrowField] = layouts.compactMap { index < $0.count ? $0[index]?.field.values : nil }
+    return fields.lazy.compactMap(\.zone).first ?? (fields.contains(where: \.isTimestamp) ? "" : nil)
+  }
+
   func hasFailed(_ index: Int) -> Bool { messages[index]?.failure != nil }
 
   // MARK: Uniting
