@@ -49,8 +49,8 @@ def test_a_wrong_checksum_is_an_error(writer: str, word: str) -> None:
     assert pq.read_table("a.parquet", page_checksum_verification=True).to_pydict() == columns
     Path("a.parquet").write_bytes(Path("a.parquet").read_bytes().replace(word.encode(), word.upper().encode(), 1))
     for source in SOURCES:
-        lines, messages = run(f"select * from {source}")
-        assert lines == [] and "wrong checksum" in messages and "`verifyParquetChecksums=false`" in messages
+        [message], _ = run(f"try {{ select * from {source} }} catch (error) {{ print(error[1]) }}")
+        assert "wrong checksum" in message and "`verifyParquetChecksums=false`" in message
         assert word.upper() in run(f"select * from {source}", "verifyParquetChecksums=false")[0][1]
 
 
@@ -117,6 +117,14 @@ def test_the_pieces_of_a_row_group_have_the_values_of_pyarrow(seed: int) -> None
     for index, rows in enumerate(conditions.values()):
         wanted = dict(ordinary_columns(table.take(list(rows))))
         assert difference(pyarrow.feather.read_table(f"{index}.arrow"), wanted) is None
+
+
+def test_a_row_group_that_fits_into_memory_is_summed_whole() -> None:
+    count = 1_600_000
+    write("a.parquet", {"v": pc.random(count, initializer=1)}, row_group_size=count)
+    script = """whole = sum(parquet::loadParquet("a.parquet").v)
+        print((exec sum(v) from "a.parquet") - whole, exec count(*) from "a.parquet" map)"""
+    assert run(script) == (["0", str(count)], "")
 
 
 @pytest.mark.optimised

@@ -25,7 +25,7 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
 
   /// Smaller row groups go together, because each part has a fixed cost.
   private static let partRowsMin: Int = 1 << 18
-  /// Row groups with half as many rows again are cut into pieces of at most this size.
+  /// A row group that is too long for the memory limit is cut into pieces of at most this size.
   private static let pieceRowsMax: Int = 1 << 20
 
   init(_ paths: [String], on disk: any Disk, in session: SessionContext) throws {
@@ -122,16 +122,15 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
 
   private func pieceCount(of group: ParquetFooter.RowGroup, in path: String, _ footer: ParquetFooter) -> Int {
     let size: Int = ExecutionMode.size(Self.pieceRowsMax, eager: 100)
-    guard group.rowCount > size + size / 2, let largest = group.columns.max(by: { $0.plainSize < $1.plainSize }),
+    // A sum of pieces is rounded differently, and so a group that fits into memory stays whole.
+    let wholeRowsMax: Int = max(size + size / 2, ExecutionMode.size(MemoryLimit.bytes / 128, eager: 0))
+    guard group.rowCount > wholeRowsMax, let largest = group.columns.max(by: { $0.plainSize < $1.plainSize }),
       let file = try? open(path),
       let pageRows = try? ParquetPages(file, size: footer.fileSize, verifiesChecksums: false).firstValueCount(
         of: largest)
     else { return 1 }
-    if pageRows > Self.pieceRowsMax {
-      // DuckDB and fastparquet write such pages. Each piece decompresses its whole page, which pays only to save memory.
-      guard group.rowCount > MemoryLimit.bytes / 128 else { return 1 }
-      longPageLock = RecursiveLock()
-    }
+    // DuckDB and fastparquet write such pages. Each piece decompresses its whole page.
+    if pageRows > Self.pieceRowsMax { longPageLock = RecursiveLock() }
     return min((group.rowCount + size - 1) / size, 1 << 11)
   }
 
@@ -155,6 +154,7 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
   var shape: TableSnapshot { columns.shape }
   var union: FileUnion { columns.union }
   var paths: [String] { parts.map(\.path) }
+  func zone(of column: Int) -> String? { columns.zone(of: column) }
 
   func rowCount(of part: Int) throws -> Int {
     _ = try parts[part].file.get()
