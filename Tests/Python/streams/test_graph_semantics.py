@@ -22,6 +22,7 @@ def looped(rows) {
   for (i in 0:size(rows)) out.append!(table(rows.time[i] as time, rows.sym[i] as sym, rows.v[i] as v))
   return out
 }
+def added(rows) { total = 0l; for (v in rows.v) total += v; return select time, sym, total as v from rows }
 def tick() { orcaObj("seen").append!(table([1] as n)) }
 def look() { print(size(orcaObj("seen"))) }
 @state
@@ -42,6 +43,8 @@ UNREPEATABLE = [
     (".map(largest)" + STATE, "step 1, map, aggregates its batch before step 2, reactiveStateEngine"),
     (".map(rows -> select time, sym, deltas(v) as v from rows)" + STATE, "map, aggregates"),
     (".map(rows -> select top 1 * from rows)" + STATE, "map, aggregates"),
+    (".map(rows -> size(rows) == 0 ? rows : rows[0:1])" + STATE, "map, aggregates"),
+    (".map(added)" + STATE, "map, aggregates"),
     (".map(rows -> select time, sym, rowNo(v) as v from rows)" + STATE, "map, aggregates"),
     (".map(rows -> select time, sym, add:A(v) as v from rows)" + STATE, "map, aggregates"),
     (".map(rows -> select * from rows where not isDuplicated(sym))" + STATE, "map, aggregates"),

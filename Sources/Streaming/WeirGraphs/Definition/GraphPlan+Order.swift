@@ -5,24 +5,34 @@ import WeirTables
 // The places where a graph restores the order of time.
 extension GraphPlan {
   /// The columns by which the rows for some consumers are ordered: those that a later engine names as its
-  /// `timeColumn`, or else the first one with times. A date is combined with a column that has the time of day.
-  /// - Parameter takesEpochs: whether a named column may have integers, which a later step converts.
+  /// `timeColumn`, the one from which a function computes that column, or else the first one with times. A date is
+  /// combined with a column that has the time of day.
+  /// - Parameters:
+  ///   - takesEpochs: whether a column may have integers, which a later step converts.
+  ///   - function: the index of a function that gets these rows before the consumers do.
   /// - Returns: nil if no later engine has a time column, or the rows have no times.
   func timeColumns(
-    in shape: TableSnapshot, for consumers: [GraphDefinition.Consumer], takesEpochs: Bool = true
-  ) throws
-    -> [Int]?
-  {
-    var candidates: [[Int]] = []
-    for next in edges.reached(from: consumers) {
+    in shape: TableSnapshot, for consumers: [GraphDefinition.Consumer], takesEpochs: Bool = true,
+    through function: Int? = nil
+  ) throws -> [Int]? {
+    var wanted: [[String]] = []
+    let later: [GraphDefinition.Consumer] = edges.reached(from: consumers)
+    for next in later {
       let step: GraphStep = definition.steps[next.index]
       var names: [String] = step.method.isBuiltinEngine ? try values[next.index].strings("timeColumn") : []
       if step.inputs.count == 2, names.count == 2 { names = [names[next.side]] }
-      if !names.isEmpty { candidates.append(names.compactMap { shape.columnIndex($0) }) }
+      if !names.isEmpty { wanted.append(names) }
     }
-    guard !candidates.isEmpty else { return nil }
-    let named: [Int]? = candidates.first { columns in
+    guard !wanted.isEmpty else { return nil }
+    func orders(_ columns: [Int]) -> Bool {
       CopyMerger.areTimes(columns, of: shape) || takesEpochs && columns.map { shape.columns[$0].holdsEpochs } == [true]
+    }
+    var named: [Int]? = wanted.map { $0.compactMap { shape.columnIndex($0) } }.first(where: orders)
+    if named == nil, takesEpochs {
+      let survey: CodeSurvey = CodeSurvey(in: session)
+      for index in (function.map { [$0] } ?? []) + later.map(\.index) { _ = try survey.call(functionOf: values[index]) }
+      let origins: [Set<String>] = wanted.map { survey.origins[$0[0].lowercased()] ?? [] }
+      named = origins.map { $0.compactMap { shape.columnIndex($0) }.sorted() }.first(where: orders)
     }
     let temporal: [Int] = shape.columns.indices.filter { CopyMerger.areTimes([$0], of: shape) }
     guard named == nil, let first = temporal.first else { return named }
@@ -51,7 +61,7 @@ extension GraphPlan {
       return OrderRepair(inputTimes: nil, resultTimes: resultTimes, splitsRuns: false)
     }
     let input: TableSnapshot = try inputs(of: definition.steps[index])[0]
-    let inputTimes: [Int]? = try timeColumns(in: input, for: edges.successors[index])
+    let inputTimes: [Int]? = try timeColumns(in: input, for: edges.successors[index], through: index)
     // Without times in the input, late rows cannot be told from reordered ones.
     guard inputTimes != nil || !result.isDisjoint(with: [.reordered, .aggregated]) else { return nil }
     let sortsByTime: Bool = resultTimes.contains { survey.sortKeys.contains(shape.names[$0].lowercased()) }

@@ -67,9 +67,11 @@ struct SurveyWalker: TreeWalker {
       let outer: Traits = exchange(&seen, with: .computed)
       try mapChildren(of: &expression)
       switch expression.kind {
-      case .index:
+      case .index(let base, let indices):
+        // The index of a column may pick an element of each row, as in `bids[0]`.
+        let isTable: Bool = if case .name = base.kind { columns == nil } else { false }
         if seen.intersection([.batch, .rearranged]) == .batch {
-          if seen.contains(.counted) { seen.insert(.aggregated) }
+          if seen.contains(.counted) || isTable && Self.isPosition(indices.first ?? nil) { seen.insert(.aggregated) }
           if seen.contains(.numbered) { seen.insert(.reordered) }
         }
         seen = seen.subtracting([.counted, .numbered]).union(.rearranged)
@@ -111,6 +113,7 @@ struct SurveyWalker: TreeWalker {
       let index: Int = argument.keyword.flatMap { known?.parameters.index(of: $0.text) } ?? given.count
       while given.count <= index { given.append(.computed) }
       given[index] = traits(of: argument.value)
+      noteOrigin(argument.value, of: argument.aliases)
     }
     if case .template(_, let template) = callee.kind, "POATGX".contains(template.kind.rawValue),
       given.contains(where: { $0.contains(.batch) })
@@ -125,14 +128,34 @@ struct SurveyWalker: TreeWalker {
     return result
   }
 
-  private func noteSortKey(_ key: Expression?) {
-    key?.forEachPart { part in
-      if case .name(let name) = part.kind { survey.sortKeys.insert(name.text.lowercased()) }
-      if case .member(_, let member) = part.kind { survey.sortKeys.insert(member.columnName?.lowercased() ?? "") }
-      if case .constant(.string(let literal)) = part.kind { survey.sortKeys.insert(literal.text.lowercased()) }
+  /// The names, members and strings in an expression, in lower case.
+  private static func names(in expression: Expression?) -> Set<String> {
+    var names: Set<String> = []
+    expression?.forEachPart { part in
+      if case .name(let name) = part.kind { names.insert(name.text.lowercased()) }
+      if case .member(_, let member) = part.kind { names.insert(member.columnName?.lowercased() ?? "") }
+      if case .constant(.string(let literal)) = part.kind { names.insert(literal.text.lowercased()) }
       return true
     }
+    return names
   }
+
+  private func noteSortKey(_ key: Expression?) { survey.sortKeys.formUnion(Self.names(in: key)) }
+
+  private func noteOrigin(_ value: Expression?, of aliases: [Identifier]) {
+    for alias in aliases { survey.origins[alias.text.lowercased(), default: []].formUnion(Self.names(in: value)) }
+  }
+
+  /// Whether an index picks rows by fixed positions, as in `rows[0]` and `rows[0:5]`. `rows[0:0]` picks none.
+  private static func isPosition(_ index: Expression?) -> Bool {
+    switch index?.kind {
+    case .constant(.number): true
+    case .pair(_, let end): end == nil || isPosition(end) && !isZero(end)
+    default: false
+    }
+  }
+
+  private static func isZero(_ number: Expression?) -> Bool { number.map { TreePrinter().text($0) } == "0" }
 
   // MARK: Queries
 
@@ -144,6 +167,7 @@ struct SurveyWalker: TreeWalker {
     rest.commonTables = []
     let outer: (Traits, Traits?) = (exchange(&seen, with: source), exchange(&columns, with: source))
     try mapChildren(of: &rest)
+    for item in query.items { noteOrigin(item.expression, of: item.aliases) }
     if let key = query.order.first, !key.isDescending { noteSortKey(key.expression) }
     let isGrouped: Bool = query.grouping.contains { $0.kind != .context }
     if !source.contains(.batch) {
@@ -189,7 +213,9 @@ struct SurveyWalker: TreeWalker {
           change(target, to: value.union(traits(of: target)))
           continue
         }
-        variables[name.text, default: []].formUnion(value)
+        // `total += rows.v[i]` adds up the rows of a loop.
+        let isSum: Bool = assignment.operation != nil && value.isSuperset(of: [.batch, .rearranged])
+        variables[name.text, default: []].formUnion(isSum ? value.union(.aggregated) : value)
       }
       return
     case .returnValues(let values):
