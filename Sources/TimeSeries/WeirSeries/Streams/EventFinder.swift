@@ -316,7 +316,8 @@ struct EventFinder {
   }
 
   /// The closings that the open windows would have without a watermark. The windows stay open.
-  func earlyClosings() -> [StreamOccasion] {
+  /// - Parameter endsAll: whether a window also closes that only further rows would end.
+  func earlyClosings(endsAll: Bool = false) -> [StreamOccasion] {
     guard rules.computesClosings, let limit = core.threshold else { return [] }
     var events: [TriggerEvent] = []
     func append(_ window: SeriesWindow, at place: Int?) {
@@ -326,7 +327,7 @@ struct EventFinder {
     }
     for place in core.book.firstOpenPlace(in: partition, limit)..<windowCount
     where core.query.program.qualifies(window(place))
-      && (core.query.program.rule.isInterval || core.book.isClosed(place, partition, .max))
+      && (endsAll || core.query.program.rule.isInterval || core.book.isClosed(place, partition, .max))
     {
       if let rule = core.gaps?.rule, place > 0 {
         let gap = intervals(from: rule.next(after: window(place - 1).start), before: window(place).start, rule)

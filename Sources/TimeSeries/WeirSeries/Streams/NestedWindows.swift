@@ -279,7 +279,7 @@ private final class LayerWindows {
         core.latest = tick
         if events.lastWindow != nil { core.book.endWindows(before: tick + 1, in: 0) }
         let closed = try events.takeOccasions()
-        return plan.options.flushesInner ? closed + events.earlyClosings() : closed
+        return plan.options.flushesInner ? closed + events.earlyClosings(endsAll: true) : closed
       }
     }
     defer { inner = nil }
