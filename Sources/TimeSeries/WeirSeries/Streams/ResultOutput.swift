@@ -187,7 +187,7 @@ final class ResultOutput: WindowOutput {
     }
     let hasStored: Bool =
       core.recomputesWindows ? core.evictedBefore != nil || !core.recalled.isEmpty : core.defersLateRows
-    let evicted = try (hasStored ? core.stored : nil)?.evictedOutput(now: now) ?? []
+    let evicted = try IncompleteState.reading { try (hasStored ? core.stored : nil)?.evictedOutput(now: now) ?? [] }
     let changed = core.agenda.changes.sorted()
     var (draft, starts, done) = (OutputDraft(), [Int64](), 0)
     defer { core.agenda.changes.removeFirst(done) }

@@ -5,6 +5,14 @@ import WeirTables
 /// An error after which the state of a stream lacks rows, whatever the kind of its cause.
 struct IncompleteState: Error {
   let cause: any Error
+
+  /// Runs some work that reads the table for changes that the stream cannot find again.
+  static func reading<Result>(_ work: () throws -> Result) throws -> Result {
+    do { return try work() } catch {
+      let isOfTable: Bool = !(error is IncompleteState) && ScriptError(error, at: .none).kind == .io
+      throw isOfTable ? IncompleteState(cause: error) : error
+    }
+  }
 }
 
 // A stream whose work was stopped, or found no memory, is suspended: it drops its state, and notes only the earliest

@@ -33,8 +33,8 @@ extension WindowStreamCore {
       let last: Int64 = late.keys.reduce(.min) { max($0, states[$1].horizon?.firstTick ?? .min) } - 1
       let tables: [Int]? = try output.tables(self, of: Array(late.keys))
       var batches = TimeBatches(source, from: end, through: last, of: tables, rowsMax: rowsMax)
-      guard end <= last, skips(rowCount: try source.rowCount(end...last, of: tables)),
-        let ticks = try batches.nextTicks()
+      guard end <= last, skips(rowCount: try IncompleteState.reading { try source.rowCount(end...last, of: tables) }),
+        let ticks = try IncompleteState.reading({ try batches.nextTicks() })
       else { return rest }
       end = ticks.upperBound + 1
       let border: Int64 = book.lastStart(forRowAt: end)
