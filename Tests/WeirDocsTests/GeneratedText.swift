@@ -37,14 +37,14 @@ enum GeneratedText {
     var lines = ["\(all.count) functions, and \(all.flatMap(\.aliases).count) other names for them."]
     for topic in topics {
       let page: String = "functions/\(anchor(topic.title)).md"
-      lines += ["", "## \(topic.title)", "", index(of: topic.functions.map(\.name), on: page)]
+      lines += ["", "## \(topic.title)", ""] + index(of: topic.functions.map(\.name), on: page)
     }
     let series: [String] = SeriesFunctionDeclaration.all.map(\.name).sorted()
-    return lines + ["", "## Functions of time-series queries", "", index(of: series, on: "functions/tdengine-sql.md")]
+    return lines + ["", "## Functions of time-series queries", ""] + index(of: series, on: "functions/tdengine-sql.md")
   }
 
-  private static func index(of names: [String], on page: String) -> String {
-    names.map { "[`\($0)`](\(page)#\(anchor($0)))" }.joined(separator: "\n")
+  private static func index(of names: [String], on page: String) -> [String] {
+    names.map { "[`\($0)`](\(page)#\(anchor($0)))" }
   }
 
   /// The text `functions: TITLE`, which has the functions of one topic.
