@@ -119,18 +119,21 @@ import Weir
   }
 
   @Test func searchTablesAndEventEnginesAreRefused() throws {
-    try session.execute(
-      """
-      hape("start havenask")
-      found = createSearchTable("found", table(1:0, `id`text, [INT, STRING]), `id, `text)
-      class Order { id :: INT; def Order(n) { id = n } }
-      class Watch : CEPMonitor { def onload() {} }
-      engine = createCEPEngine("orders", <Watch()>, table(1:0, `type`bytes, [STRING, BLOB]), [Order])
-      """)
-    for write in ["insert into found values (1, `a)", "appendEvent(engine, Order(1))"] {
-      expectError(.unsupported) { try session.transaction { try session.evaluate(write) } }
+    try withHome { home in
+      let session = Session(in: try Workspace(home: home, messages: { _ in }))
+      try session.execute(
+        """
+        hape("start havenask")
+        found = createSearchTable("found", table(1:0, `id`text, [INT, STRING]), `id, `text)
+        class Order { id :: INT; def Order(n) { id = n } }
+        class Watch : CEPMonitor { def onload() {} }
+        engine = createCEPEngine("orders", <Watch()>, table(1:0, `type`bytes, [STRING, BLOB]), [Order])
+        """)
+      for write in ["insert into found values (1, `a)", "appendEvent(engine, Order(1))"] {
+        expectError(.unsupported) { try session.transaction { try session.evaluate(write) } }
+      }
+      #expect(try session.query("select id from found").isEmpty)
     }
-    #expect(try session.query("select id from found").isEmpty)
   }
 
   @Test func anAsyncSessionHasTransactionsToo() async throws {
