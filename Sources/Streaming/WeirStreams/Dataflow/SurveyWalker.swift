@@ -155,7 +155,9 @@ struct SurveyWalker: TreeWalker {
     }
   }
 
-  private static func isZero(_ number: Expression?) -> Bool { number.map { TreePrinter().text($0) } == "0" }
+  private static func isZero(_ number: Expression?) -> Bool {
+    if case .constant(.number(let literal)) = number?.kind { literal.text == "0" } else { false }
+  }
 
   // MARK: Queries
 
