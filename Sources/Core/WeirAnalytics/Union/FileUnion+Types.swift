@@ -34,8 +34,8 @@ extension FileUnion {
   /// without values decide neither, except that numbers beside an empty DOUBLE column are DOUBLE.
   /// - Parameters:
   ///   - declarations: distinct ones, at least one.
-  ///   - firstFile: returns the index of the first file that has values of a declaration. It is called only if there are
-  ///     several.
+  ///   - firstFile: returns the index of the first file that has values of a declaration. It is called only if there
+  ///     are several.
   package func choose(
     _ column: Int, among declarations: [Declaration], firstFile: (_ declaration: Int) throws -> Int?
   ) throws -> Choice {

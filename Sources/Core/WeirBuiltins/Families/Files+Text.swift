@@ -62,7 +62,9 @@ extension StandardCatalog {
 
 extension Call {
   /// The argument `tellsRenaming` of `TextLoader.notices`. A loop over files with one header gets one notice.
-  var renamingFilter: (String) -> Bool { { [session, span] in session.wantsNotice(.renamedColumns, about: $0, at: span) } }
+  var renamingFilter: (String) -> Bool {
+    { [session, span] in session.wantsNotice(.renamedColumns, about: $0, at: span) }
+  }
 }
 
 /// The arguments of the functions that read and write text files.
@@ -289,7 +291,9 @@ enum TextArguments {
       encoding = try CharacterSet(call, place).name
     }
     let format: TextFormat = try format(call, places)
-    let all: [TextInput] = try files.map { try TextInput(try $0.map(), path: $0.path, encoding: encoding, format: format) }
+    let all: [TextInput] = try files.map {
+      try TextInput(try $0.map(), path: $0.path, encoding: encoding, format: format)
+    }
     // Without a header, `""` is a row.
     let filled: [TextInput] = all.filter { format.hasHeader == false ? !$0.isWhitespace : !$0.isBlank }
     return filled.isEmpty ? all : filled

@@ -172,7 +172,8 @@ package enum FileSources {
     return withExtendedLifetime(file) { IPCFile.begins(file.bytes) }
   }
 
-  /// True for JSON, for workbooks, and for a pipe, which can be read only once. The first file that is not blank decides.
+  /// True for JSON, for workbooks, and for a pipe, which can be read only once.
+  /// The first file that is not blank decides.
   private static func isReadWhole(_ paths: [String], on disk: any Disk) throws -> Bool {
     for path in paths {
       guard try disk.status(of: path)?.kind == .file else { return true }

@@ -100,7 +100,8 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
 
   // MARK: Parts
 
-  /// - Parameter isDecodedByWeir: false if DuckDB reads a column, which would decode a row group for each of its pieces.
+  /// - Parameter isDecodedByWeir: false if DuckDB reads a column, which would decode a row group for each of its
+  ///   pieces.
   private func addParts(of path: String, _ footer: ParquetFooter, isDecodedByWeir: Bool) {
     // DuckDB finds a part of a file by its row numbers.
     let canSplit: Bool =

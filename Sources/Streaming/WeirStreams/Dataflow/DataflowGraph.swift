@@ -3,7 +3,8 @@ import WeirTables
 
 /// The directed graph of the subscriptions, engines and lanes of a site. Used under the monitor of the hub.
 ///
-///     let joins = hub.dataflow.reached(from: [subscription.pipelineNode]).filter { $0.engine?.engineKind.isJoin == true }
+///     let joins = hub.dataflow.reached(from: [subscription.pipelineNode])
+///       .filter { $0.engine?.engineKind.isJoin == true }
 ///
 /// Each node has the addresses that it writes to, and those that it reads. An edge joins a writer of an address to a
 /// reader, so a table lies on the edges between its writers and its subscriptions.
