@@ -163,8 +163,9 @@ def on_node(text: str, node: str = "`NODE1") -> str:
     return f"runScriptOnNode({node}, {json.dumps(text)})"
 
 
+# With the fixed seed, the power fails while a checkpoint waits for the queued rows of a source.
 @pytest.mark.parametrize("kind", [Pipeline, GraphPipeline])
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", [*SEEDS, 910007])
 def test_power_cuts(seed: int, kind: type) -> None:
     """The disk of a simulated node loses what was not synced."""
     chance, pipeline = random.Random(f"power {seed}"), kind(seed, is_saved=True)

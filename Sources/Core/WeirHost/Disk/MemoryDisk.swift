@@ -34,6 +34,27 @@ package final class MemoryDisk: Disk {
     state.withLock { $0.losePower(seed.map { Survival(seed: $0) } ?? .none) }
   }
 
+  /// Decides what a power loss leaves, while tasks of the machine still run. Their later changes go to the former
+  /// state, which `endPowerLoss` discards.
+  package func beginPowerLoss(seed: UInt64) {
+    state.withLock { state in
+      guard state.remains.isEmpty else { return }
+      var left: MemoryDiskState = state
+      left.losePower(Survival(seed: seed))
+      state.remains = [left]
+    }
+  }
+
+  /// Shows what `beginPowerLoss` has left, and injects faults. It does nothing if no power loss has begun.
+  package func endPowerLoss(injecting faults: DiskFaults) {
+    state.withLock { state in
+      guard let left: MemoryDiskState = state.remains.first else { return }
+      state = left
+      state.faults = faults
+      state.changeCount = 0
+    }
+  }
+
   /// Decides what becomes of the next change.
   /// - Throws: `EIO` when the machine has stopped.
   fileprivate func nextChange(_ operation: String, _ path: String) throws(HostError) -> ChangeOutcome {

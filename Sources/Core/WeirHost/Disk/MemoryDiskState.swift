@@ -50,6 +50,8 @@ struct MemoryDiskState {
   var faults = DiskFaults()
   var changeCount = 0
   var isStopped = false
+  /// The state after a power loss that has begun: see `MemoryDisk.beginPowerLoss`. It has at most one element.
+  var remains: [MemoryDiskState] = []
 
   // MARK: Changes
 

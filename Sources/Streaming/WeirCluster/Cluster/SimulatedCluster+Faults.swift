@@ -26,12 +26,12 @@ extension SimulatedCluster {
       if let service { endLife(of: node, isWanted: ending == .stop, service) }
       loop.note("\(node.alias) \(ending == .stop ? "stops" : "crashes")")
       for group in groups { group.stopServer(node.id, losesPower: ending == .power) }
-      if ending == .power {
-        node.disk.losePower(seed: entropy.nextSeed(for: "power"))
-        node.disk.inject(node.diskFaults)
-      }
+      // The tasks of the node end only later, and a checkpoint among them must not commit after the crash.
+      if ending == .power { node.disk.beginPowerLoss(seed: entropy.nextSeed(for: "power")) }
     }
-    if service == nil { node.stop(isWanted: ending == .stop) }
+    guard service == nil else { return }
+    node.stop(isWanted: ending == .stop)
+    loop.perform { node.disk.endPowerLoss(injecting: node.diskFaults) }
   }
 
   func pause(_ node: ClusterNode) {

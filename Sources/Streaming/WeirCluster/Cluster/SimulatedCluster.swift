@@ -125,6 +125,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
       guard node.life == nil, damage(of: node) == nil else { return false }
       if let service, !prepareStart(of: node, service) { return false }
       loop.note("\(node.alias) starts")
+      node.disk.endPowerLoss(injecting: node.diskFaults)
       node.start(in: ClusterLink(self))
       for group in groups { group.startServer(node.id) }
       if let service { admitClients(to: node, service) }
