@@ -135,8 +135,9 @@ def kept_rows(pipeline: Graph | ByHand, rows: list, pauses: list[range], is_pace
     return [row for window in answers[-1].data for row in window.split() if not row.startswith("0:")], story
 
 
+# With the fixed seed, the first handler to subscribe has both inputs of the join, and writes to one.
 @pytest.mark.parametrize("form", [Graph, ByHand])
-@pytest.mark.parametrize("seed", seeds(27))
+@pytest.mark.parametrize("seed", [*seeds(27), 920017])
 def test_a_backlog_keeps_the_rows_of_a_live_feed(seed: int, form: type) -> None:
     chance = random.Random(f"backlogs {seed}")
     join, rows = JOINS[seed % len(JOINS)], events(chance)

@@ -56,6 +56,11 @@ package struct DataflowTargets: Sendable {
     let survey: CodeSurvey = CodeSurvey(in: session)
     survey.call(function, with: [.rows, .computed])
     for value in survey.targets { add(value.cell, .possible, in: session) }
+    // A function that has both inputs of a join may write to only one of them.
+    let possible: [Target] = all.filter { $0.certainty == .possible && $0.port != nil }
+    for (index, target) in all.enumerated() where target.certainty == .possible {
+      if possible.contains(where: { $0.address == target.address && $0.port != target.port }) { all[index].port = nil }
+    }
     for name in survey.names.union(survey.strings).sorted() {
       all.append(Target(address: .tableName(name), certainty: .possible))
     }
