@@ -31,8 +31,7 @@ extension GraphPlan {
     if named == nil, takesEpochs {
       let survey: CodeSurvey = CodeSurvey(in: session)
       for index in (function.map { [$0] } ?? []) + later.map(\.index) { _ = try survey.call(functionOf: values[index]) }
-      let origins: [Set<String>] = wanted.map { survey.origins[$0[0].lowercased()] ?? [] }
-      named = origins.map { $0.compactMap { shape.columnIndex($0) }.sorted() }.first(where: orders)
+      named = wanted.map { Self.columns(in: shape, behind: $0[0], survey.origins) }.first(where: orders)
     }
     let temporal: [Int] = shape.columns.indices.filter { CopyMerger.areTimes([$0], of: shape) }
     guard named == nil, let first = temporal.first else { return named }
@@ -41,6 +40,16 @@ extension GraphPlan {
       let finer = temporal.first(where: { !days.contains(shape.columns[$0].type) })
     else { return [first] }
     return CopyMerger.areTimes([first, finer], of: shape) ? [first, finer] : [finer]
+  }
+
+  /// The columns from which code computes a name, also through variables and inner queries. They ascend.
+  private static func columns(in shape: TableSnapshot, behind name: String, _ origins: [String: Set<String>]) -> [Int] {
+    var seen: Set<String> = []
+    var open: [String] = Array(origins[name.lowercased()] ?? [])
+    while let next = open.popLast() {
+      if seen.insert(next).inserted, shape.columnIndex(next) == nil { open += origins[next] ?? [] }
+    }
+    return seen.compactMap { shape.columnIndex($0) }.sorted()
   }
 
   /// Whether a step gets its rows in the order of their sources. A window or a join releases the rows of a quiet key

@@ -51,7 +51,7 @@ package final class CodeSurvey {
   package var mutates: Bool = false
   /// The names in the first keys of its ascending sorts, in lower case.
   package var sortKeys: Set<String> = []
-  /// For each column that it names with `as`, the names in its expression. All are in lower case.
+  /// For each variable, and each column that it names with `as`, the names in the expression. All are in lower case.
   package var origins: [String: Set<String>] = [:]
   private var calls: [ObjectIdentifier: (function: ScriptFunction, results: [[Traits]: Traits])] = [:]
   /// The objects that were visited. Holding them keeps their addresses distinct.

@@ -113,7 +113,7 @@ struct SurveyWalker: TreeWalker {
       let index: Int = argument.keyword.flatMap { known?.parameters.index(of: $0.text) } ?? given.count
       while given.count <= index { given.append(.computed) }
       given[index] = traits(of: argument.value)
-      noteOrigin(argument.value, of: argument.aliases)
+      noteOrigin(argument.value, of: argument.aliases.map(\.text))
     }
     if case .template(_, let template) = callee.kind, "POATGX".contains(template.kind.rawValue),
       given.contains(where: { $0.contains(.batch) })
@@ -142,8 +142,17 @@ struct SurveyWalker: TreeWalker {
 
   private func noteSortKey(_ key: Expression?) { survey.sortKeys.formUnion(Self.names(in: key)) }
 
-  private func noteOrigin(_ value: Expression?, of aliases: [Identifier]) {
-    for alias in aliases { survey.origins[alias.text.lowercased(), default: []].formUnion(Self.names(in: value)) }
+  private func noteOrigin(_ value: Expression?, of aliases: [String]) {
+    guard !aliases.isEmpty else { return }
+    var names: Set<String> = Self.names(in: value)
+    // `rows.time` does not depend on the other columns that `rows` was made from.
+    value?.forEachPart { part in
+      if case .member(let base, _) = part.kind, case .name(let table) = base.kind {
+        names.remove(table.text.lowercased())
+      }
+      return true
+    }
+    for alias in aliases { survey.origins[alias.lowercased(), default: []].formUnion(names) }
   }
 
   /// Whether an index picks rows by fixed positions, as in `rows[0]` and `rows[0:5]`. `rows[0:0]` picks none.
@@ -169,7 +178,7 @@ struct SurveyWalker: TreeWalker {
     rest.commonTables = []
     let outer: (Traits, Traits?) = (exchange(&seen, with: source), exchange(&columns, with: source))
     try mapChildren(of: &rest)
-    for item in query.items { noteOrigin(item.expression, of: item.aliases) }
+    for item in query.items { noteOrigin(item.expression, of: item.aliases.map(\.text)) }
     if let key = query.order.first, !key.isDescending { noteSortKey(key.expression) }
     let isGrouped: Bool = query.grouping.contains { $0.kind != .context }
     if !source.contains(.batch) {
@@ -215,6 +224,7 @@ struct SurveyWalker: TreeWalker {
           change(target, to: value.union(traits(of: target)))
           continue
         }
+        noteOrigin(assignment.value, of: [name.text])
         // `total += rows.v[i]` adds up the rows of a loop.
         let isSum: Bool = assignment.operation != nil && value.isSuperset(of: [.batch, .rearranged])
         variables[name.text, default: []].formUnion(isSum ? value.union(.aggregated) : value)
