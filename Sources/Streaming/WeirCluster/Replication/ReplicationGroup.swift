@@ -409,7 +409,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     loop.add(at: time) { [unowned self] in if nodes[id].life?.site === life { stop(id, after: error) } }
   }
 
-  /// The same for the files of tables, which are on a simulated disk unless the cluster has a home.
+  /// Reports an error in the files of tables, which are on a simulated disk unless the cluster has a home.
   func reportTableError(_ error: any Error, on id: NodeID) { reportDiskError(hasHome ? error : nil, on: id) }
 
   func install(_ snapshot: Snapshot, on id: NodeID) {

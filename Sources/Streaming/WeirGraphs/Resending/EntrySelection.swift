@@ -20,7 +20,7 @@ final class EntrySelection {
 
   /// The entries with one step and one JSON.
   private final class Candidates {
-    /// Those that no row has claimed, by their time; all under nil for a selection without times.
+    /// The entries that no row has claimed, by their time; all under nil for a selection without times.
     var unsettled: [Int64?: ArraySlice<DeadLetters.Entry>] = [:]
     var replacedCounts: [Int64?: Int] = [:]
     var times: Set<Int64?> = []

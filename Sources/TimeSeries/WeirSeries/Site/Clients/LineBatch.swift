@@ -53,7 +53,7 @@ final class LineField {
   private let isUnsigned: Bool
   /// The length of the longest string, in the unit of the type.
   private var length = 1
-  /// The same in bytes.
+  /// The length of the longest string in bytes.
   private(set) var byteCount = 1
   /// Whether some point lacks the field.
   private(set) var isSparse = false

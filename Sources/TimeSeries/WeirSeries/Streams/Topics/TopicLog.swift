@@ -153,7 +153,7 @@ final class TopicLog: @unchecked Sendable {
 
   // MARK: Writing
 
-  /// Those of its topic, once they have been looked up. The lock of the site guards them.
+  /// The names of its topic, once they have been looked up. The lock of the site guards them.
   var names: TopicNames?
 
   /// Whether the log may lack messages of a record of the journal. A process can end between the two writes.
