@@ -63,6 +63,7 @@ let sharedLibrary: LinkerSetting = .unsafeFlags([
   "-static-stdlib", "-use-ld=lld", "-Xlinker", "-soname=libweir.so",
   "-Xlinker", "--version-script=\(Context.packageDirectory)/Sources/Libraries/Python/libweir.map",
   "-Xlinker", "--gc-sections", "-Xlinker", "--wrap=hypot", "-Xlinker", "--wrap=hypotf",
+  "-Xlinker", "--wrap=syscall",
 ])
 
 /// A static library comes before those that it needs. Debian's libtinfo.a cannot go into a shared library, so CTermcap
@@ -219,7 +220,8 @@ var targets: [Target] = [
       "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
       "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries", "WeirStorage",
     ],
-    links: isShared ? ["CTermcap", "COlderGlibc", "CLinkedZstd"] : [], linker: isShared ? [sharedLibrary] : []),
+    links: isShared ? ["CTermcap", "COlderGlibc", "CPlainFutex", "CLinkedZstd"] : [],
+    linker: isShared ? [sharedLibrary] : []),
 
   cModule("CTLS", in: "Server"),
   cModule("CPBKDF2", in: "Server", optimisedC),
@@ -321,7 +323,7 @@ if isStatic {
   targets.append(cModule("CNotices", in: "Packaging"))
 }
 if isShared {
-  targets += [cModule("CTermcap", in: "Packaging"), cModule("COlderGlibc", in: "Packaging")]
+  targets += ["CTermcap", "COlderGlibc", "CPlainFutex"].map { cModule($0, in: "Packaging") }
   products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
 }
 if isStatic || isShared { targets.append(cModule("CLinkedZstd", in: "Packaging", linker: libraries(":libzstd.a"))) }

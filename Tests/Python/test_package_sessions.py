@@ -343,6 +343,24 @@ def test_fork(tmp_path):
     assert run_python(program) == "True\nTrue\n2 [500000, 500000, 500000]\n0 2\n"
 
 
+def test_forked_workers_contend_for_the_locks_of_the_runtime():
+    # A new session's thread and its caller race to initialise the same global variables, above all on a busy machine.
+    program = """
+        import os, signal
+        def work():
+            signal.alarm(40)
+            with weir.connect() as s:
+                status = s.run("sum(1..3) + 2")
+            os._exit(status)
+        statuses = []
+        for _ in range(15):
+            children = [os.fork() or work() for _ in range(8)]
+            statuses += [os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) for child in children]
+        print(set(statuses))
+    """
+    assert run_python(program) == "{8}\n"
+
+
 @pytest.mark.parametrize("on_thread", [False, True])
 def test_a_forked_worker_delivers_its_rows_without_close(tmp_path, on_thread):
     program = f"""
