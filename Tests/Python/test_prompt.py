@@ -354,6 +354,36 @@ def test_the_arrow_keys_move_between_the_lines_of_a_recalled_entry(start):
     terminal.type(f"{up}{up}{up}\n", r"\n19990\nweir> $")
 
 
+@pytest.mark.parametrize("locale", ["C", "C.UTF-8"])
+def test_ctrl_r_finds_any_text(start, tmp_path, locale):
+    texts = ["湖北", "最多", "Größe", "😀", "a[0", ".*", "п\\\\"]
+    entries = [f'{number} + 0 * strlen("<{text}>")' for number, text in enumerate(texts, 100)]
+    (tmp_path / ".weir_history").write_text("\n".join([*entries, "1 + 1"]) + "\n")
+    (tmp_path / ".editrc").write_text('bind "^R" em-inc-search-prev\n')
+    terminal = start(LC_ALL=locale)
+    for number, text in enumerate([*texts[:-1], "п"], 100):
+        terminal.type(f"\x12{text}\n", rf"\n{number}\nweir> $")
+
+
+def test_the_keys_of_a_search(start, tmp_path):
+    (tmp_path / ".weir_history").write_text("10 // 湖北\n20 +\\n1 // 湖北\n30 // 湖南\n")
+    for keys, answer in [
+        ("\x12湖", 30),
+        ("\x12湖\x12\x12\x12", 10),
+        ("\x12湖北\x7f", 30),
+        ("\x12湖北x", 21),
+        ("\x12湖北\x1510", 10),
+        ("\x12\x1b[200~湖北\x1b[201~", 21),
+        ("7\x12湖\x07", 7),
+        ("\x1230\x1b[C9", 390),
+        ("\x1230\x019", 930),
+        ("\x12湖北\x07\x12\x12", 21),
+    ]:
+        history = (tmp_path / ".weir_history").read_text()
+        start().type(keys + "\n", rf"\n{answer}\nweir> $")
+        (tmp_path / ".weir_history").write_text(history)
+
+
 def test_a_paste_without_marks_keeps_its_tabs(start, tmp_path):
     terminal = start()
     terminal.type('def width(s) {\n\treturn\tstrlen(s)\n}\nwidth("a\tb\t\tc")\n', r"\n6\nweir> $")

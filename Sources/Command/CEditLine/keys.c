@@ -51,11 +51,14 @@ void weir_edit_bind_keys(struct weir_edit *editor) {
   el_set(line, EL_ADDFN, "weir-add-line", "add a line to the entry", add_line);
   el_set(line, EL_BIND, "\\e\\r", "weir-add-line", NULL);
   el_set(line, EL_BIND, "\\e\\n", "weir-add-line", NULL);
-  el_set(line, EL_BIND, "^R", "em-inc-search-prev", NULL);
   el_set(line, EL_BIND, "^W", "ed-delete-prev-word", NULL);
   el_set(line, EL_BIND, "\\e[1;5C", "em-next-word", NULL);
   el_set(line, EL_BIND, "\\e[1;5D", "ed-prev-word", NULL);
   el_set(line, EL_BIND, "\\e[3~", "ed-delete-next-char", NULL);
+  el_source(line, NULL);
+  // Many files `.editrc` bind this key to libedit's own search, so it is bound after them.
+  el_set(line, EL_ADDFN, "weir-search", "search the history", weir_edit_search);
+  el_set(line, EL_BIND, "^R", "weir-search", NULL);
 }
 
 void weir_edit_set_completer(struct weir_edit *editor, void *context, weir_edit_completer completer) {
@@ -63,16 +66,9 @@ void weir_edit_set_completer(struct weir_edit *editor, void *context, weir_edit_
   editor->completer = completer;
 }
 
-// libedit counts the characters to delete, not the bytes: continuation bytes are none.
-static int characters_before_cursor(EditLine *line, ptrdiff_t byte_count) {
-  const LineInfo *info = el_line(line);
-  int characters = 0;
-  for (const char *byte = info->cursor - byte_count; byte < info->cursor; byte++) characters += (*byte & 0xC0) != 0x80;
-  return characters;
-}
-
 void weir_edit_replace(struct weir_edit *editor, ptrdiff_t byte_count, const char *text) {
-  el_deletestr(editor->line, characters_before_cursor(editor->line, byte_count));
+  const char *cursor = el_line(editor->line)->cursor;
+  el_deletestr(editor->line, weir_edit_characters(cursor - byte_count, cursor));
   el_insertstr(editor->line, text);
   editor->completer_result = CC_REFRESH;
 }

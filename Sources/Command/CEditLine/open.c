@@ -70,7 +70,6 @@ static bool set_up(struct weir_edit *editor) {
   el_set(editor->line, EL_EDITOR, "emacs");
   el_set(editor->line, EL_GETCFN, weir_edit_read_character);
   weir_edit_bind_keys(editor);
-  el_source(editor->line, NULL);
   int is_editing = 0;
   el_get(editor->line, EL_EDITMODE, &is_editing);
   return is_editing;
@@ -94,6 +93,7 @@ struct weir_edit *weir_edit_open(int descriptor) {
 
 void weir_edit_close(struct weir_edit *editor) {
   weir_edit_forget_recall(editor);
+  weir_edit_forget_search(editor);
   if (editor->line != NULL) el_end(editor->line);
   if (editor->history != NULL) history_end(editor->history);
   if (editor->input != NULL) fclose(editor->input);
@@ -116,6 +116,7 @@ weir_edit_event weir_edit_read(struct weir_edit *editor, const char *prompt, cha
   editor->was_interrupted = false;
   editor->is_painted = false;
   weir_edit_forget_recall(editor);
+  weir_edit_forget_search(editor);
   int count = 0;
   // Before the prompt is shown: a key that is pressed at its sight must not meet a terminal that still edits by itself.
   el_set(editor->line, EL_PREP_TERM, 1);

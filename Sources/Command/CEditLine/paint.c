@@ -101,7 +101,7 @@ void weir_edit_paint(struct weir_edit *editor) {
   const LineInfo *info = el_line(editor->line);
   size_t count = (size_t)(info->lastchar - info->buffer);
   if (editor->highlighter == NULL || count == 0 || !can_paint(editor, info)) return;
-  char *text = strndup(info->buffer, count);
+  char *text = strndup(info->buffer, count - editor->search.label_bytes);
   unsigned char *colours = calloc(count, 1);
   if (text != NULL && colours != NULL) {
     editor->highlighter(editor->style_context, text, colours);

@@ -79,19 +79,27 @@ static bool read_pasted(EditLine *line, struct pasted *text) {
   return false;
 }
 
+bool weir_edit_read_pasted(struct weir_edit *editor, char **text) {
+  struct pasted pasted = {0};
+  editor->is_pasting = true;
+  bool is_whole = read_pasted(editor->line, &pasted);
+  editor->is_pasting = false;
+  if (!is_whole) free(pasted.bytes);
+  *text = is_whole ? pasted.bytes : NULL;
+  return is_whole;
+}
+
 unsigned char weir_edit_paste(EditLine *line, int character) {
   (void)character;
-  struct pasted text = {0};
   void *data = NULL;
   el_get(line, EL_CLIENTDATA, &data);
   struct weir_edit *editor = data;
   // Pasted text has its own indentation.
   el_deletestr(line, weir_edit_bare_indent(editor));
   editor->is_indented = false;
-  editor->is_pasting = true;
-  bool is_whole = read_pasted(line, &text);
-  editor->is_pasting = false;
-  if (is_whole && text.count > 0) el_insertstr(line, text.bytes);
-  free(text.bytes);
-  return is_whole ? CC_REFRESH : CC_EOF;
+  char *text = NULL;
+  if (!weir_edit_read_pasted(editor, &text)) return CC_EOF;
+  el_insertstr(line, text);
+  free(text);
+  return CC_REFRESH;
 }

@@ -9,8 +9,6 @@
 #include <unistd.h>
 #include <wchar.h>
 
-enum { ESCAPE = 27 };
-
 // How often the reader was woken since the last call.
 static uint64_t take_wakes(struct weir_edit *editor) {
   uint64_t count = 0;
@@ -34,15 +32,6 @@ static ptrdiff_t byte_count(EditLine *line) {
 
 static bool is_empty(EditLine *line) { return byte_count(line) == 0; }
 
-// Whether Ctrl-R looks for an entry: libedit writes what it looks for into the line, below the entry.
-static bool is_searching(EditLine *line) {
-  const LineInfo *info = el_line(line);
-  const char *start = info->lastchar;
-  while (start > info->buffer && start[-1] != '\n') start--;
-  if (start == info->buffer || info->lastchar - start < 4) return false;
-  return (memcmp(start, "bck", 3) == 0 || memcmp(start, "fwd", 3) == 0) && (start[3] == ':' || start[3] == '?');
-}
-
 bool weir_edit_has_more_input(struct weir_edit *editor) {
   struct pollfd ready = {.fd = fileno(editor->input), .events = POLLIN};
   return editor->has_next_byte || poll(&ready, 1, 0) > 0;
@@ -55,10 +44,6 @@ int weir_edit_peek(struct weir_edit *editor) {
   return editor->has_next_byte ? (unsigned char)editor->next_byte : -1;
 }
 
-static void paint(EditLine *line, struct weir_edit *editor) {
-  if (!is_searching(line)) weir_edit_paint(editor);
-}
-
 // 1 when a byte has come, 0 at the end, -1 with EINTR after an interrupt.
 static int read_byte(EditLine *line, struct weir_edit *editor, char *byte) {
   if (editor->has_next_byte) {
@@ -68,7 +53,9 @@ static int read_byte(EditLine *line, struct weir_edit *editor, char *byte) {
   }
   int descriptor = fileno(editor->input);
   for (;;) {
-    if (editor->highlighter != NULL && !editor->is_pasting && !weir_edit_has_more_input(editor)) paint(line, editor);
+    if (editor->highlighter != NULL && !editor->is_pasting && !weir_edit_has_more_input(editor)) {
+      weir_edit_paint(editor);
+    }
     struct pollfd ready[2] = {{.fd = descriptor, .events = POLLIN}, {.fd = editor->wake, .events = POLLIN}};
     int count_ready = poll(ready, 2, -1);
     bool was_signalled = count_ready < 0 && errno == EINTR;
@@ -100,11 +87,6 @@ int weir_edit_read_character(EditLine *line, wchar_t *character) {
   mbstate_t state;
   memset(&state, 0, sizeof state);
   weir_edit_ask_for_marks(editor);
-  if (editor->repeats_escape) {
-    editor->repeats_escape = false;
-    *character = ESCAPE;
-    return 1;
-  }
   for (;;) {
     char byte;
     int count = read_byte(line, editor, &byte);
@@ -113,12 +95,10 @@ int weir_edit_read_character(EditLine *line, wchar_t *character) {
     // Ctrl-D on a line that has only its indentation works as on an empty one.
     if (count > 0 && byte == 4 && !is_empty(line) && weir_edit_bare_indent(editor) == byte_count(line)) count = 0;
     // A line that was typed ahead has not been painted yet.
-    if (count > 0 && (byte == '\n' || byte == '\r') && !editor->is_pasting) paint(line, editor);
+    if (count > 0 && (byte == '\n' || byte == '\r') && !editor->is_pasting) weir_edit_paint(editor);
     // What may end the line: the program that runs next must not find the terminal changed.
     if (count <= 0 || byte == '\n' || byte == '\r' || byte == 4) weir_edit_stop_marks(editor);
     if (count <= 0) return count;
-    // The search ends with this key, and would leave the rest of an arrow key to be inserted.
-    if (byte == ESCAPE) editor->repeats_escape = is_searching(line) && weir_edit_has_more_input(editor);
     byte = weir_edit_unindent(editor, byte);
     size_t used = mbrtowc(character, &byte, 1, &state);
     if (used == (size_t)-2) continue;

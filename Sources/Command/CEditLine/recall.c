@@ -13,8 +13,7 @@ void weir_edit_forget_recall(struct weir_edit *editor) {
   memset(&editor->recall, 0, sizeof editor->recall);
 }
 
-// The entry that is `index` entries back, counted from 1; NULL behind the oldest.
-static const char *entry_back(struct weir_edit *editor, int index) {
+const char *weir_edit_entry_back(struct weir_edit *editor, int index) {
   HistEvent event;
   int code = history(editor->history, &event, H_FIRST);
   for (int back = 1; code >= 0 && back < index; back++) code = history(editor->history, &event, H_NEXT);
@@ -24,7 +23,7 @@ static const char *entry_back(struct weir_edit *editor, int index) {
 // The next one in the direction of `step` that fits and is not what the line shows; NULL when there is none.
 static const char *find(struct weir_edit *editor, int step) {
   for (int index = editor->recall.index + step; index > 0; index += step) {
-    const char *entry = entry_back(editor, index);
+    const char *entry = weir_edit_entry_back(editor, index);
     if (entry == NULL) return NULL;
     if (strncmp(entry, editor->recall.prefix, strlen(editor->recall.prefix)) != 0) continue;
     if (editor->recall.shown != NULL && strcmp(entry, editor->recall.shown) == 0) continue;
@@ -36,17 +35,16 @@ static const char *find(struct weir_edit *editor, int step) {
   return editor->recall.draft;
 }
 
-// libedit counts characters, not bytes: continuation bytes are none.
-static int characters(const char *start, const char *end) {
+int weir_edit_characters(const char *start, const char *end) {
   int count = 0;
   for (const char *byte = start; byte < end; byte++) count += (*byte & 0xC0) != 0x80;
   return count;
 }
 
-static void replace_line(EditLine *line, const char *text) {
+void weir_edit_replace_line(EditLine *line, const char *text) {
   const LineInfo *info = el_line(line);
-  int behind = characters(info->cursor, info->lastchar);
-  int all = characters(info->buffer, info->lastchar);
+  int behind = weir_edit_characters(info->cursor, info->lastchar);
+  int all = weir_edit_characters(info->buffer, info->lastchar);
   el_cursor(line, behind);
   el_deletestr(line, all);
   el_insertstr(line, text);
@@ -74,7 +72,7 @@ static unsigned char recall(EditLine *line, int step) {
   if (copy == NULL) return CC_ERROR;
   free(editor->recall.shown);
   editor->recall.shown = copy;
-  replace_line(line, copy);
+  weir_edit_replace_line(line, copy);
   return CC_REFRESH;
 }
 
@@ -94,10 +92,10 @@ static bool move_in_entry(EditLine *line, bool is_up) {
   const char *own_start = line_start(info, info->cursor), *own_end = line_end(info, info->cursor);
   if (is_up ? own_start == info->buffer : own_end == info->lastchar) return false;
   const char *start = is_up ? line_start(info, own_start - 1) : own_end + 1;
-  int column = characters(own_start, info->cursor);
-  int length = characters(start, line_end(info, start));
-  int target = characters(info->buffer, start) + (column < length ? column : length);
-  el_cursor(line, target - characters(info->buffer, info->cursor));
+  int column = weir_edit_characters(own_start, info->cursor);
+  int length = weir_edit_characters(start, line_end(info, start));
+  int target = weir_edit_characters(info->buffer, start) + (column < length ? column : length);
+  el_cursor(line, target - weir_edit_characters(info->buffer, info->cursor));
   return true;
 }
 

@@ -11,6 +11,9 @@
 /// More than there are interrupts.
 #define WAKE_TO_WRITE ((uint64_t)1 << 32)
 
+/// Ctrl-R
+#define WEIR_SEARCH_KEY "\x12"
+
 struct weir_edit {
   EditLine *line;
   History *history;
@@ -21,8 +24,6 @@ struct weir_edit {
   /// An eventfd that weir_edit_interrupt makes readable, and weir_edit_make_room, which adds WAKE_TO_WRITE.
   int wake;
   bool was_interrupted;
-  /// The next key is the escape that has ended a search: an arrow key begins with it.
-  bool repeats_escape;
   /// weir_edit_peek has read `next_byte`, and libedit has not got it yet.
   bool has_next_byte;
   char next_byte;
@@ -42,6 +43,19 @@ struct weir_edit {
     /// How many entries back; 0 is the draft.
     int index;
   } recall;
+  /// The state of Ctrl-R.
+  struct {
+    /// The line as it was written; NULL while no search runs.
+    char *draft;
+    /// The text that entries must contain, and that of the search before.
+    char text[4096];
+    char last_text[4096];
+    /// How many entries back the match is; 0 shows the draft.
+    int index;
+    bool has_failed;
+    /// The bytes at the end of the line that show the text, and belong to no entry.
+    size_t label_bytes;
+  } search;
   void *style_context;
   weir_edit_highlighter highlighter;
   weir_edit_indenter indenter;
@@ -91,6 +105,9 @@ void weir_edit_stop_marks(struct weir_edit *editor);
 /// The editor's command for the mark that opens a pasted text.
 unsigned char weir_edit_paste(EditLine *line, int character);
 
+/// Reads the text after that mark, which the caller frees. False when the input ends or is interrupted before its end.
+bool weir_edit_read_pasted(struct weir_edit *editor, char **text);
+
 /// The editor's commands for the line above and below. Beyond the entry's lines, they show the next entry of the
 /// history that begins as the line does before the cursor.
 unsigned char weir_edit_recall_earlier(EditLine *line, int character);
@@ -99,5 +116,20 @@ unsigned char weir_edit_recall_later(EditLine *line, int character);
 /// Lets the next arrow key begin anew.
 void weir_edit_forget_recall(struct weir_edit *editor);
 
-/// Binds the keys and the completion.
+/// The entry of the history that is `index` entries back, counted from 1; NULL after the oldest.
+const char *weir_edit_entry_back(struct weir_edit *editor, int index);
+
+/// The number of characters in UTF-8 bytes. libedit counts characters.
+int weir_edit_characters(const char *start, const char *end);
+
+/// Replaces the whole line, and puts the cursor at its end.
+void weir_edit_replace_line(EditLine *line, const char *text);
+
+/// The editor's command for Ctrl-R.
+unsigned char weir_edit_search(EditLine *line, int character);
+
+/// Ends a search without changing the line.
+void weir_edit_forget_search(struct weir_edit *editor);
+
+/// Binds the keys and the completion, and reads `.editrc`.
 void weir_edit_bind_keys(struct weir_edit *editor);
