@@ -384,6 +384,29 @@ def test_the_keys_of_a_search(start, tmp_path):
         (tmp_path / ".weir_history").write_text(history)
 
 
+def test_commands_of_other_shells_name_their_equivalents(start, tmp_path):
+    terminal = start()
+    for line, equivalent in [
+        ("\\x", "no command `\\x`; `.mode vertical`"),
+        (".import a.csv t", "loadText"),
+        (".help .import", "loadText"),
+        (".open a.db", "--home"),
+        (".dump", "weir backup"),
+        (".headers on", "header=false"),
+        (".nullvalue -", "nullFill"),
+        ("!ls", ".shell"),
+        ("!ls /tmp/*", ".shell"),
+        ("!cat a.csv", ".shell"),
+        ("%time select 1 from t", "`timer`"),
+        ("%%timeit", "`timer`"),
+        ("%cd /", "`.cd"),
+    ]:
+        assert equivalent in terminal.run(line), line
+    assert terminal.run("ls = true; 1") == "1" and terminal.run("!ls") == "false"
+    assert ".shell" not in terminal.run("!ls + missing") + terminal.run("!isNull(missing)")
+    assert ".mode vertical" in piped(tmp_path, "\\x\n").stderr
+
+
 def test_a_paste_without_marks_keeps_its_tabs(start, tmp_path):
     terminal = start()
     terminal.type('def width(s) {\n\treturn\tstrlen(s)\n}\nwidth("a\tb\t\tc")\n', r"\n6\nweir> $")

@@ -67,7 +67,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
       try nodes.run(body)
       return .completed
     } catch {
-      let errors = ScriptError.list(error)
+      var errors = ScriptError.list(error)
       if let status = client.cancellation.exitStatus { return .ended(ExitCode(rawValue: status)) }
       Debugger.of(session)?.scriptDidFail(error, in: session)
       if errors[0].kind == .interrupted {
@@ -75,6 +75,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
         if session.host.isSimulated { session.site.jobs.cancelAll() }
         return .interrupted(failure(errors[0], in: unit))
       }
+      errors[0].hint = ForeignCommand.hint(for: errors[0], in: session) ?? errors[0].hint
       var failures: [ScriptFailure] = errors.map { failure($0, in: unit) }
       failures[0].rendered += ErrorHelp.text(for: errors, in: session)
       return .failed(failures)

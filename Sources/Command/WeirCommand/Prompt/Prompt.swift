@@ -87,7 +87,9 @@ package struct Prompt {
         }
         if !entry.isEmpty, engine.leavesChangeOpen(line, below: entry) {
           for lines in [entry, line] { editor.remember(lines) }
-          complain("nothing has run: the line above changes all rows; `;` or an empty line behind it says that it shall")
+          complain(
+            "nothing has run, because the statement above changes all rows; to run it, end it with `;` or an empty line"
+          )
           return ""
         }
         // A command ends a statement that only waits for its `;`, and another statement ends such a query.
@@ -114,6 +116,13 @@ package struct Prompt {
 
   private func isWhole(_ entry: String) -> Bool {
     spokenCommand(entry) != nil || DotCommand.question(entry) != nil || !engine.needsMoreInput(entry)
+      || isForeignCommand(entry)
+  }
+
+  /// Whether an entry is one of IPython, such as `!ls *`, which no further line can turn into a statement.
+  private func isForeignCommand(_ entry: String) -> Bool {
+    guard let program = ForeignCommand.program(in: entry) else { return ForeignCommand.magic(in: entry) != nil }
+    return !engine.inspection.hasOwnName(program) && engine.inspection.function(named: program) == nil
   }
 
   /// The command that a line is: one with a dot, or words that say the same and mean nothing to the session.
@@ -168,6 +177,8 @@ package struct Prompt {
         // A semicolon belongs to a shell command, as in `find . -exec wc {} \;`.
         command.run(self, command.operand == .shell ? rest : operand)
       }
+    } else if let foreign = ForeignCommand(named: name) {
+      complain(foreign.refusal)
     } else {
       let nearest = Suggestion.nearest(to: name, among: DotCommand.all.map(\.name))
       complain("there is no command `.\(name)`; \(nearest.map { "did you mean `.\($0)`?" } ?? ".help lists them")")

@@ -11,6 +11,9 @@ extension Prompt {
     if name.hasPrefix("."), let command = DotCommand.named(String(name.dropFirst())) {
       return say(paragraphs([command.usage, "  " + command.summary]))
     }
+    if let foreign = DotCommand.split(name).flatMap({ ForeignCommand(named: $0.name) }) {
+      return complain(foreign.refusal)
+    }
     let functions = engine.inspection.functions()
     let topics = LanguageTopic.all(named: name).map { FunctionEntry($0) } + FunctionEntry.seriesFunctions(named: name)
     let topic = topics.isEmpty ? nil : topics.map(help).joined(separator: "\n\n")
