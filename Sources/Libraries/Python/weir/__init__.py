@@ -7,9 +7,9 @@ with weir.connect() as s:
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from . import _native
+from . import _equivalents, _native
 from ._batches import Batches
 from ._errors import Error, Interrupted, ParseError
 from ._errors import Warning as Warning
@@ -43,9 +43,15 @@ __all__ = [
 
 __version__: str = _native.lib.weir_version().decode()
 
+# Type checkers would take any attribute for a valid one.
+if not TYPE_CHECKING:
+
+    def __getattr__(name: str) -> Any:
+        raise _equivalents.missing_attribute("module 'weir'", name, _equivalents.MODULE.get(name))
+
 
 def load_ipython_extension(shell: Any) -> None:
-    """Called by `%load_ext weir`: adds the cell magic `%%weir`."""
+    """Called by `%load_ext weir`: adds the magics `%%weir` and `%weir`."""
     from ._jupyter import register_magic
 
     register_magic(shell)

@@ -2,6 +2,19 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
+import os
+import sys
+from collections.abc import Callable
+from typing import ParamSpec, TypeVar
+
+# The starts of the paths of the frames that users need not see.
+OWN_FILES: tuple[str, ...] = (os.path.dirname(__file__) + os.sep, contextlib.__file__)
+
+_Parameters = ParamSpec("_Parameters")
+_Result = TypeVar("_Result")
+
 
 class Error(RuntimeError):
     """An error of a script or of a value. Its text has the source line and a caret.
@@ -50,6 +63,26 @@ class Warning(UserWarning):
     def __init__(self, text: str, name: str | None = None) -> None:
         super().__init__(text)
         self.name = name
+
+
+def with_short_traceback(function: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:
+    """Removes the package's frames from the traceback of an `Error`, whose text has its place in the script."""
+
+    @functools.wraps(function)
+    def call(*arguments: _Parameters.args, **options: _Parameters.kwargs) -> _Result:
+        try:
+            return function(*arguments, **options)
+        except Error as error:
+            rest = error.__traceback__
+            while rest and rest.tb_frame.f_code.co_filename.startswith(OWN_FILES):
+                rest = rest.tb_next
+            error.__traceback__ = rest
+            # A bare `raise` adds no frame, but Python 3.10 would restore the whole traceback.
+            if sys.version_info < (3, 11):
+                raise error
+            raise
+
+    return call
 
 
 def refusal(kind: str, message: str) -> Error:

@@ -1,4 +1,4 @@
-"""The cell magic `%%weir`."""
+"""The magics `%%weir` and `%weir`."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import shlex
 import time
 from typing import Any
 
+from . import _cell_frames, _equivalents
 from ._errors import Error
 from ._session import Session, connect, default_session, follow_home_variable
 
@@ -17,8 +18,11 @@ _HELP = f"""{_USAGE}
   --session NAME  runs it in the weir.Session that the Python variable NAME holds
   -i NAME,...     copies Python's variables in before the cell
   -o NAME,...     copies variables out after it
-A line `.help NAME` explains a function."""
+A query reads a data frame by its Python name. `%weir SCRIPT` runs one line.
+A line `.help NAME`, or a last line `NAME?`, explains a function."""
 _HELP_LINE = re.compile(r"^[ \t]*\.help(?:[ \t]+([\w:!]+))?[ \t]*$", re.MULTILINE)
+# Only at the end can a question mark not belong to `a ? b : c`. `?name` may continue that operator, so it stands alone.
+_QUESTION = re.compile(r"^[ \t]*([A-Za-z][\w:!]*)\?\??\s*\Z|\A\s*\?\??([A-Za-z][\w:!]*)\s*\Z", re.MULTILINE)
 
 # The sessions of `--home`, by their directory.
 _home_sessions: dict[str, Session] = {}
@@ -28,9 +32,16 @@ def register_magic(shell: Any) -> None:
     def weir(line: str, cell: str) -> Any:
         return _run_cell(line, cell, shell.user_ns)
 
-    weir.__doc__ = _HELP
+    def weir_line(line: str) -> Any:
+        return _run_line(line, shell.user_ns)
+
+    from IPython.core.magic import no_var_expand
+
+    weir.__doc__ = weir_line.__doc__ = _HELP
     follow_home_variable()
     shell.register_magic_function(weir, "cell")
+    # Braces and dollar signs belong to the script.
+    shell.register_magic_function(no_var_expand(weir_line), "line", "weir")
 
 
 def _options(line: str) -> dict[str, list[str]]:
@@ -65,6 +76,14 @@ def _session(options: dict[str, list[str]], namespace: dict[str, Any]) -> Sessio
     return default_session()
 
 
+def _run_line(line: str, namespace: dict[str, Any]) -> Any:
+    from IPython.core.error import UsageError
+
+    if not line.strip() or line.split()[0].split("=")[0] in ("-i", "-o", "--home", "--session"):
+        raise UsageError(f"`%weir` takes a script and no options; for these, begin a cell with {_USAGE}")
+    return _run_cell("", line, namespace)
+
+
 def _run_cell(line: str, cell: str, namespace: dict[str, Any]) -> Any:
     from IPython.core.error import UsageError
     from IPython.display import display
@@ -72,13 +91,16 @@ def _run_cell(line: str, cell: str, namespace: dict[str, Any]) -> Any:
     options = _options(line)
     if missing := [name for name in options["-i"] if name not in namespace]:
         raise UsageError(f"-i: Python has no variable `{missing[0]}`")
-    script = _HELP_LINE.sub(_help_statement, cell)
+    script = _HELP_LINE.sub(_help_statement, _QUESTION.sub(r".help \1\2", cell))
     progress = _Progress()
     try:
         session = _session(options, namespace)
         session.upload({name: namespace[name] for name in options["-i"]})
-        value = session._run_cell(script, show=lambda value: display(_readable(value)), tick=progress.tick)
+        with _cell_frames.lent(session, script, namespace, options["-o"]):
+            value = session._run_cell(script, show=lambda value: display(_readable(value)), tick=progress.tick)
     except Error as error:
+        if hint := _hint(error, script, namespace):
+            error.args = (f"{error}\nhint: {hint}",)
         # IPython shows these lines in the place of a traceback through this package.
         if error.__cause__ is None:
             vars(error)["_render_traceback_"] = str(error).splitlines
@@ -90,6 +112,15 @@ def _run_cell(line: str, cell: str, namespace: dict[str, Any]) -> Any:
     except KeyError as error:
         raise UsageError(f"-o: the script has no variable `{error.args[0]}`") from None
     return _readable(value)
+
+
+def _hint(error: Error, script: str, namespace: dict[str, Any]) -> str | None:
+    name: str | None = _cell_frames.unknown_name(error)
+    if name and name in namespace:
+        return f"`{name}` is a variable of Python; copy it in with `%%weir -i {name}`"
+    lines: list[str] = script.split("\n")
+    is_located: bool = error.kind in ("syntax", "name") and 0 < (error.line or 0) <= len(lines)
+    return _equivalents.for_cell_line(lines[(error.line or 0) - 1]) if is_located else None
 
 
 def _help_statement(line: re.Match[str]) -> str:

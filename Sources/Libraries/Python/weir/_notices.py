@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import re
 import sys
 import threading
@@ -12,11 +11,10 @@ from collections.abc import Iterator
 from ctypes import c_void_p
 from types import FrameType
 
-from ._errors import Warning
+from ._errors import OWN_FILES, Warning
 from ._native import lib
 
 PREFIX = "weir: "
-_PACKAGE = os.path.dirname(__file__) + os.sep
 
 # For each thread, its running calls that want warnings, outermost first: their sessions and their notices so far.
 _collecting: dict[int, list[tuple[c_void_p, list[str]]]] = {}
@@ -67,6 +65,6 @@ def _caller_level() -> int:
     """The `stacklevel` of the first frame outside of this package."""
     frame: FrameType | None = sys._getframe(1)
     level = 1
-    while frame and frame.f_code.co_filename.startswith((_PACKAGE, contextlib.__file__)):
+    while frame and frame.f_code.co_filename.startswith(OWN_FILES):
         frame, level = frame.f_back, level + 1
     return level

@@ -131,12 +131,17 @@ class Query:
     def _word(self, index: int) -> str:
         return self._words[index].lower() if 0 <= index < len(self._words) else ""
 
-    def frames(self, scope: Mapping[str, object]) -> dict[str, Any]:
-        """The frames of `scope` whose names stand where a table may."""
+    def pairs(self) -> set[tuple[str, str]]:
+        """Each token with the one after it, in lower case. The last one has an empty string."""
+        return {(word.lower(), self._word(index + 1)) for index, word in enumerate(self._words)}
+
+    def frames(self, scope: Mapping[str, object], also_after: tuple[str, ...] = ()) -> dict[str, Any]:
+        """The frames of `scope` whose names stand where a table of a query may, or after one of `also_after`."""
+        before: tuple[str, ...] = ("from", "join", "(", ",", *also_after)
         return {
             word: scope[word]
             for index, word in enumerate(self._words)
-            if self._word(index - 1) in ("from", "join", "(", ",") and _is_frame(scope.get(word))
+            if self._word(index - 1) in before and _is_frame(scope.get(word))
         }
 
     def narrowed(self, name: str, frame: Any) -> Any:
@@ -175,6 +180,6 @@ def _is_frame(value: object) -> bool:
 
 
 def caller_variables() -> dict[str, object]:
-    """The variables of the code that has called the caller."""
-    frame = sys._getframe(2)
+    """The variables of the code that has called the caller, which is a function `with_short_traceback`."""
+    frame = sys._getframe(3)
     return {**frame.f_globals, **frame.f_locals}

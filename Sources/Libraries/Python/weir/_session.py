@@ -12,15 +12,15 @@ import time
 import weakref
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from ctypes import byref, c_char_p, c_void_p
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
-from . import _callbacks, _homes, _native, _notices, _registered, _subscription, _workers
+from . import _callbacks, _equivalents, _homes, _native, _notices, _registered, _subscription, _workers
 from ._batches import Batches, feed
 from ._callbacks import Functions, SessionHandle
-from ._errors import Error, Interrupted, refusal
+from ._errors import Error, Interrupted, refusal, with_short_traceback
 from ._native import Handle, Statement, Task, c_string, check, lib, pointers
 from ._policy import Policy, restrict
-from ._query import Parameters, Query, caller_variables, duration_columns, midnight_columns
+from ._query import Parameters, Query, _is_frame, caller_variables, duration_columns, midnight_columns
 from ._subscription import Subscription
 from ._values import PART_ROWS, Table, Value, to_python
 from ._workspaces import Workspace, open_session
@@ -67,6 +67,7 @@ class Session:
         _open_sessions.add(self)
         _workers.at_end(_close_all)
 
+    @with_short_traceback
     def run(self, script: str, *arguments: object, timeout: float | None = None, replace: bool = False) -> Any:
         """Runs a script, and gives the value of its last statement, or None.
 
@@ -86,6 +87,7 @@ class Session:
             handles = [self._functions.convert(argument) for argument in arguments]
             return to_python(self._perform(lib.weir_start_call, text, pointers(handles), len(handles), timeout=timeout))
 
+    @with_short_traceback
     def sql(self, query: str, parameters: Parameters = (), timeout: float | None = None) -> Table | Any:
         """Runs a query with a list of values for each `?`, or a dict of values for each `$name`.
 
@@ -94,6 +96,7 @@ class Session:
         """
         return to_python(self._sql(Query(query, parameters), caller_variables(), timeout))
 
+    @with_short_traceback
     def stream(
         self, query: str, parameters: Parameters = (), batch_size: int = PART_ROWS, timeout: float | None = None
     ) -> Batches:
@@ -102,6 +105,7 @@ class Session:
             raise ValueError(f"batch_size must be a positive integer, got {batch_size!r}")
         return Batches(self._sql(Query(query, parameters), caller_variables(), timeout, is_large=True), batch_size)
 
+    @with_short_traceback
     def append(self, table: str | Value, rows: object) -> int:
         """Appends a frame, an Arrow stream or an iterable of these in one commit, and returns the number of new rows.
 
@@ -175,6 +179,7 @@ class Session:
             arguments = c_string(script, "a script"), callback, number
             return to_python(self._perform(lib.weir_start_cell, *arguments, timeout=timeout, tick=tick))
 
+    @with_short_traceback
     def upload(self, variables: Mapping[str, object]) -> None:
         """Copies values into variables. If one does not fit, no variable changes."""
         with self._noticing():
@@ -186,6 +191,7 @@ class Session:
             known = self._midnights | {name: midnight_columns(value) for name, value in variables.items()}
             self._midnights = {name: columns for name, columns in known.items() if columns}
 
+    @with_short_traceback
     def __setitem__(self, name: str, value: object) -> None:
         self.upload({name: value})
 
@@ -202,6 +208,12 @@ class Session:
         if name not in self:
             raise KeyError(name)
         self._perform(lib.weir_start_set, _variable_name(name), None)
+
+    # Type checkers would take any attribute for a valid one.
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> Any:
+            raise _equivalents.missing_attribute("'Session' object", name, _equivalents.SESSION.get(name))
 
     def _noticing(self) -> contextlib.AbstractContextManager[None]:
         """Surrounds a call that may cause notices."""
@@ -226,7 +238,9 @@ class Session:
         the result to `returns`. A type is a name such as "LONG", or a class such as `int`.
         """
         if not callable(function):
-            raise TypeError(f"a function is expected, got {type(function).__name__}")
+            text: str = f"a function is expected, got {type(function).__name__}"
+            advice: str = f"copy a frame with `s[{name!r}] = frame`, or name its Python variable in `s.sql`"
+            raise TypeError(f"{text}; {advice}" if _is_frame(function) else text)
         if per_row and arrow:
             raise ValueError("`per_row` passes single values, so it excludes `arrow`")
         encoded = _variable_name(name)
@@ -450,6 +464,7 @@ def _variable_name(name: str) -> bytes:
     return encoded
 
 
+@with_short_traceback
 def connect(
     home: Path | None = None,
     read_only: bool = False,
@@ -567,11 +582,13 @@ def default_session() -> Session:
         return _default
 
 
+@with_short_traceback
 def run(script: str, *arguments: object, timeout: float | None = None, replace: bool = False) -> Any:
     """`Session.run` in the default session."""
     return default_session().run(script, *arguments, timeout=timeout, replace=replace)
 
 
+@with_short_traceback
 def sql(query: str, parameters: Parameters = (), timeout: float | None = None) -> Table | Any:
     """`Session.sql` in the default session."""
     return to_python(default_session()._sql(Query(query, parameters), caller_variables(), timeout))

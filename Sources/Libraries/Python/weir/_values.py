@@ -8,9 +8,9 @@ import importlib
 import itertools
 import operator
 from collections.abc import Callable, Iterator
-from typing import Any, overload
+from typing import TYPE_CHECKING, Any, overload
 
-from . import _arrow, _native
+from . import _arrow, _equivalents, _native
 from ._errors import Error, refusal
 from ._native import TOO_DEEP, Handle, check, lib
 
@@ -245,6 +245,14 @@ class Table(Value):
             if isinstance(column, str) and key(column) in names:
                 return Vector(self._handle.column(names.index(key(column))))
         raise KeyError(column)
+
+    # Type checkers would take any attribute for a valid one.
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> Any:
+            is_column: bool = not name.startswith("_") and name in self.columns
+            advice: str | None = f"write `t[{name!r}]` for the column" if is_column else _equivalents.TABLE.get(name)
+            raise _equivalents.missing_attribute("'Table' object", name, advice)
 
     @property
     def types(self) -> list[str]:

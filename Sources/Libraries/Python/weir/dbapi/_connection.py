@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from .. import _session
+from .._errors import with_short_traceback
 from .._native import Handle, Statement, lib
 from .._query import Parameters, bound
 from .._session import Path, Session
@@ -43,10 +44,12 @@ class Connection:
         self._check_open()
         return Cursor(self)
 
+    @with_short_traceback
     def execute(self, operation: str, parameters: Parameters | None = ()) -> Cursor:
         """`Cursor.execute` on a new cursor."""
         return self.cursor().execute(operation, parameters)
 
+    @with_short_traceback
     def executemany(self, operation: str, seq_of_parameters: Iterable[Parameters]) -> Cursor:
         """`Cursor.executemany` on a new cursor."""
         return self.cursor().executemany(operation, seq_of_parameters)

@@ -8,7 +8,7 @@ from typing import Any, Protocol
 
 from .. import _native
 from .._batches import is_table
-from .._errors import Error
+from .._errors import Error, with_short_traceback
 from .._native import Handle, Statement, lib
 from .._query import Parameters
 from .._session import Session
@@ -89,6 +89,7 @@ class Cursor:
     def description(self) -> tuple[Column, ...] | None:
         return self._result.description() if self._result else None
 
+    @with_short_traceback
     def execute(self, operation: str, parameters: Parameters | None = ()) -> Cursor:
         """Runs a script with a sequence of values for each `?`, or a mapping of values for each `$name`."""
         self._reset()
@@ -103,6 +104,7 @@ class Cursor:
             self.rowcount = self._result.count if self._result else lib.weir_changed_rows(statement)
         return self
 
+    @with_short_traceback
     def executemany(self, operation: str, seq_of_parameters: Iterable[Parameters]) -> Cursor:
         """Runs a statement for each set of parameters. An insert whose values are all parameters writes batches."""
         self._reset()
