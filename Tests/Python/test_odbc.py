@@ -128,6 +128,17 @@ def test_ctrl_c_ends_an_endless_query(tmp_path):
             process.kill()
 
 
+def test_cancel_job_ends_a_statement(database, tmp_path):
+    database.execute("create table t as select 1 as i")
+    script = f"""def spin(c) {{ odbc::execute(c, "insert into t {NUMBERS.format(-1)} select i from n where i < 9") }}
+        id = submitJob("spin", "", spin, c)
+        do {{ sleep(10) }} while (!exists("a.db-journal"))
+        cancelJob(id)
+        do {{ sleep(10) }} while (exists("a.db-journal"))"""
+    assert "may still finish" not in weir(tmp_path, CONNECT + script).stderr
+    assert database.execute("select * from t").fetchall() == [(1,)]
+
+
 def test_clients_get_only_listed_sources_and_hosts(server, tmp_path, monkeypatch):
     sources = "".join(f"[{name}]\nDriver=SQLite3\nDatabase={tmp_path}/{name}.db\n" for name in "ab")
     (tmp_path / "odbc.ini").write_text(sources)

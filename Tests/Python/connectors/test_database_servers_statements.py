@@ -77,6 +77,7 @@ OF_MARIADB = [
     "checksum table t",
     "optimize table t",
     "/* upkeep */ REPAIR TABLE t;",
+    "/*!40000 optimize table t */",
     "values (1), (2)",
     "(values (1))",
     "xa recover",
@@ -179,7 +180,7 @@ def test_the_rows_of_an_upkeep_statement_are_read(servers: dict, tmp_path: Path)
 
 @pytest.mark.parametrize("options", ["", ";OPTION=67108864"])
 @pytest.mark.parametrize(
-    "statement", ["help 'x'", "/*!40000 optimize table t */", "insert into t values (9)returning v", "select(1)"]
+    "statement", ["help 'x'", "/*!40000 select 1 */", "insert into t values (9)returning v", "select(1)"]
 )
 def test_rows_that_the_driver_cannot_read_are_an_error(
     servers: dict, tmp_path: Path, statement: str, options: str

@@ -17,14 +17,18 @@ protocol DatabaseLink: AnyObject, Sendable {
   func fetch(into batch: ForeignBatch) throws
   /// Discards the rest of the result.
   func finish()
+  /// Asks the database to stop the running statement. It is the only call that may overlap with another one.
+  /// - Returns: whether a repeated request may help, because this one may have come before the statement.
+  /// - Precondition: `open` has succeeded, and `close` has not begun.
+  func cancel() throws -> Bool
   /// Frees all handles, also after `open` has failed.
   func close()
 }
 
 /// The value of `odbc::connect` and `mysql::connect`. Its last reference closes it.
 ///
-/// The libraries cannot be interrupted, so all calls run on a thread of the connection. A task that is stopped leaves
-/// the call behind, and with it the connection.
+/// The calls of the libraries block, so they run on a thread of the connection. A task that is stopped cancels its
+/// statement in the database, and closes the connection.
 ///
 ///     try connection.exclusively { try connection.run { try link.execute("delete from sales") } }
 final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked Sendable {
@@ -37,6 +41,7 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
   /// Nil once the connection is closed.
   private var thread: LibraryThread?
   private var running: Pending?
+  private var hasOpened: Bool = false
   /// The end of a sentence that says why the connection is closed; nil while it is open.
   private var closing: String?
 
@@ -53,6 +58,7 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
         .io, "\(Self.countMax) connections to databases are open already", hint: "close some with `\(module)::close`")
     }
     try run { try link.open() }
+    hasOpened = true
   }
 
   deinit {
@@ -61,6 +67,8 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
     // Nobody could catch an error here. The site reports it at its end.
     if !rows.isFatal { try? rows.reportLoss() }
   }
+
+  var isOpen: Bool { closing == nil }
 
   func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
 
@@ -129,11 +137,14 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
   func close(because reason: String = "is closed") {
     guard closing == nil else { return }
     closing = reason
+    let cancellation: StatementCancellation? = running != nil && hasOpened ? StatementCancellation(link) : nil
     let outcome: AbandonableCall.Outcome<Void> = AbandonableCall.start(on: thread.take()) { [link] in
+      cancellation?.noteEndOfCall()
       link.close()
       Self.count.subtract(1, ordering: .relaxed)
     }
     if running == nil { outcome.wait() }
+    if let notice = cancellation?.waitForEndOfCall() { SessionContext.ofTask.value?.notify(notice) }
   }
 }
 

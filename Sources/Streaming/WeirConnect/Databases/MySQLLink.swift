@@ -4,7 +4,7 @@ import WeirTables
 
 /// A connection to MySQL or MariaDB. Rows are read from the socket as they are needed.
 final class MySQLLink: DatabaseLink, @unchecked Sendable {
-  // Unchecked: `ForeignConnection` orders the calls.
+  // Unchecked: `ForeignConnection` orders the calls, and `thread` is constant after `open`.
   let address: ServerAddress
   private let account: ServerAccount
   private let database: String
@@ -18,6 +18,7 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
   /// The open query, if it uses the binary protocol. `result` is nil then.
   private var prepared: MySQLPreparedQuery?
   private var zone: ForeignZone = .unknown
+  private var thread: MySQLThread?
 
   init(_ address: ServerAddress, _ account: ServerAccount, database: String, _ config: ConnectionConfig) throws {
     self.address = address
@@ -27,6 +28,18 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
     verifiesCertificate = try config.flag("SSL_VERIFY_SERVER_CERT") ?? (authorityFile != nil)
     usesTLS = verifiesCertificate ? true : try config.flag("SSL_ENFORCE")
     library = try MySQLLibrary()
+  }
+
+  /// An unopened link with the settings of another one.
+  private init(like other: MySQLLink) {
+    address = other.address
+    account = other.account
+    // The statement to cancel may be one that drops the database.
+    database = ""
+    authorityFile = other.authorityFile
+    verifiesCertificate = other.verifiesCertificate
+    usesTLS = other.usesTLS
+    library = other.library
   }
 
   private var lastError: KernelError {
@@ -62,6 +75,7 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
       throw KernelError(.io, "`\(address)` does not offer TLS, which SSL_ENFORCE requires")
     }
     zone = try prepareMySQL(keepsEncoding: false)
+    thread = try MySQLThread(of: self)
   }
 
   func strings(of sql: String) throws -> [[String]] {
@@ -70,7 +84,7 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
   }
 
   func start(_ sql: String, needsTypes: Bool, wantsInstants: Bool) throws -> [ForeignColumn] {
-    let words: StatementWords = StatementWords(sql)
+    let words: StatementWords = StatementWords(sql, .mysql)
     if words.plainQuery != nil { prepared = try MySQLPreparedQuery(withFloats: sql, handle, library) }
     guard prepared?.execute() != false else { throw lastError }
     let fields: [MySQLLibrary.Field] = try prepared?.fields ?? send(sql)
@@ -157,6 +171,11 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
     result = nil
     // An import that has failed leaves the further results of a procedure.
     while library.nextResult(handle) == 0 { library.freeResult(library.useResult(handle)) }
+  }
+
+  func cancel() throws -> Bool {
+    try thread?.kill(through: MySQLLink(like: self))
+    return false
   }
 
   func close() {

@@ -22,11 +22,11 @@ final class ODBCLibrary: Sendable {
   let free: @convention(c) (Int16, Handle) -> Int16
   let setEnvironment, setConnection, setStatement: @convention(c) (Handle, Int32, Int, Int32) -> Int16
   let connect: @convention(c) (Handle, Output, Text, Int16, Output, Int16, Output, UInt16) -> Int16
-  let disconnect, fetch, execute, nextResult: @convention(c) (Handle) -> Int16
+  let disconnect, fetch, execute, nextResult, cancel: @convention(c) (Handle) -> Int16
   let reset: @convention(c) (Handle, UInt16) -> Int16
   let information: @convention(c) (Handle, UInt16, Output, Int16, Output) -> Int16
   let executeText, prepare: @convention(c) (Handle, Text, Int32) -> Int16
-  let countColumns: @convention(c) (Handle, Output) -> Int16
+  let countColumns, countRows: @convention(c) (Handle, Output) -> Int16
   let describe: @convention(c) (Handle, UInt16, Output, Int16, Output, Output, Output, Output, Output) -> Int16
   let attribute: @convention(c) (Handle, UInt16, UInt16, Output, Int16, Output, Output) -> Int16
   let bindColumn, getData: @convention(c) (Handle, UInt16, Int16, Output, Int, Output) -> Int16
@@ -63,11 +63,13 @@ final class ODBCLibrary: Sendable {
     fetch = try load("Fetch")
     execute = try load("Execute")
     nextResult = try load("MoreResults")
+    cancel = try load("Cancel")
     reset = try load("FreeStmt")
     information = try load("GetInfo")
     executeText = try load("ExecDirect")
     prepare = try load("Prepare")
     countColumns = try load("NumResultCols")
+    countRows = try load("RowCount")
     describe = try load("DescribeCol")
     attribute = try load("ColAttribute")
     bindColumn = try load("BindCol")

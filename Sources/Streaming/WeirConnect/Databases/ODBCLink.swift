@@ -1,8 +1,9 @@
+import Synchronization
 import WeirHost
 
 /// A connection of unixODBC.
 final class ODBCLink: DatabaseLink, @unchecked Sendable {
-  // Unchecked: `ForeignConnection` orders the calls, and `product` is constant after `open`.
+  // Unchecked: `ForeignConnection` orders the calls, and `product` and `thread` are constant after `open`.
   let library: ODBCLibrary
   let source: ODBCSource
   /// The database as its driver names it.
@@ -18,17 +19,22 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   private var cursor: PostgreSQLCursor?
   /// False saves the question, until the script runs another statement.
   private var mayBeInTransaction: Bool = false
-  /// Whether MySQL's driver has the option for several statements in one text; nil until that matters.
-  private var takesBatches: Bool?
+  /// Whether MySQL's driver has the option for several statements in one text.
+  private var takesBatches: Bool = true
   /// Whether both the server and the driver are those of MariaDB.
   private var isMariaDB: Bool = false
   /// Whether the driver may have left the rows of the script's last statement unread.
   var mayHaveUnreadRows: Bool = false
   /// Whether that can happen to the running statement, if it shows no columns.
   private(set) var expectsRows: Bool = false
+  /// Whether the last statement has run in a block, whose `row_count()` is 0 although it has returned rows.
+  private var wasInBlock: Bool = false
   /// The error of all statements after such rows. The driver would take them for the replies.
   private var lastingError: KernelError?
   private var mysqlZone: ForeignZone = .unknown
+  private var thread: MySQLThread?
+  /// The handles of the allocated statements. The last one is the running one.
+  let statements: Mutex<[Int]> = Mutex([])
   let uncommitted: UncommittedRows = UncommittedRows()
   private let givenDialect: ForeignDialect?
 
@@ -89,6 +95,9 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
       }
     } else if product == .mysql {
       mysqlZone = try prepareMySQL(keepsEncoding: given.contains("charset") || given.contains("set names"))
+      // The option may be in `odbc.ini`, and no call of ODBC reports it. A later question would change `row_count()`.
+      takesBatches = try succeeds("do 0; do 0")
+      thread = try MySQLThread(of: self)
     }
   }
 
@@ -104,7 +113,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   }
 
   func start(_ sql: String, needsTypes: Bool, wantsInstants: Bool) throws -> [ForeignColumn] {
-    let words: StatementWords = StatementWords(sql)
+    let words: StatementWords = StatementWords(sql, product)
     if product == .postgresql, let query = words.plainQuery {
       cursor = try PostgreSQLCursor(self)
       result = try cursor?.open(query, wantsInstants: wantsInstants)
@@ -135,12 +144,19 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     mayBeInTransaction = true
     let mayCopy: Bool = product == .postgresql && sql.lowercased().utf8.firstRange(of: "std".utf8) != nil
     guard product == .mysql || mayCopy || !uncommitted.isEmpty else { return try run(sql) }
-    let words: StatementWords = StatementWords(sql)
+    let words: StatementWords = StatementWords(sql, product)
     try sending(sql, words, run)
     note(words)
     // A procedure or a change of `autocommit` may commit.
     let mayCommit: Bool = words.statements.contains { $0.first == "call" || $0.contains("autocommit") }
-    if mayCommit, !uncommitted.isEmpty, try !isInTransaction() { uncommitted.settle() }
+    if mayCommit { uncommitted.doubt() }
+    // MySQL gets the question later, because the script may still ask for `row_count()`.
+    if product != .mysql { try checkUncommitted() }
+  }
+
+  /// Finds out whether the appended rows are still uncommitted, if a statement may have committed them.
+  func checkUncommitted() throws {
+    if uncommitted.takeDoubt(), try !isInTransaction() { uncommitted.settle() }
   }
 
   /// Runs a text of the script, so that it neither crashes nor hangs the driver.
@@ -151,12 +167,20 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
       throw KernelError(
         .unsupported, "ODBC cannot carry the rows of `copy`", hint: "use `odbc::query` or `odbc::append` instead")
     }
-    guard product == .mysql, !words.leavesNoRows else { return try send(sql) }
+    guard product == .mysql else { return try send(sql) }
+    if !words.readsRowCount { try checkUncommitted() }
+    // This statement sets the count to -1, as any other with rows, and keeps the warnings.
+    if exchange(&wasInBlock, with: false), words.readsRowCount { try run("show warnings") }
+    guard !words.leavesNoRows else { return try send(sql) }
     try requireNoUnreadRows()
     // The driver reads the results of a block, and of a text with several parts that it takes as one statement.
-    if isMariaDB, words.hasUnreadRows, try !takesAsOneStatement(sql) {
-      let end: Int = sql.reversed().prefix { $0 == ";" || $0.isWhitespace }.count
-      return try send("begin not atomic \(sql.dropLast(end))\n; end")
+    if isMariaDB, words.hasUnreadRows, takesBatches || words.statements.count == 1 {
+      guard words.statements[0].first != "handler" else {
+        throw KernelError(
+          .unsupported, "MariaDB's ODBC driver cannot read the rows of `handler`", hint: "write a `select` instead")
+      }
+      wasInBlock = words.statements.count == 1 && !words.statements[0].contains("call")
+      return try send("begin not atomic \(words.text)\n; end")
     }
     expectsRows = true
     defer { expectsRows = false }
@@ -169,9 +193,11 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     guard exchange(&mayHaveUnreadRows, with: false) else { return }
     // The driver does not prepare this statement, so it only fails.
     do { try run("do 0 + 0") } catch let error as KernelError {
-      let hint: String = "the connection is lost, or the driver cannot read the last result: connect again"
-      lastingError = error.hinting(hint)
-      throw error.hinting(hint)
+      // A script that catches the error gets no hint, and the driver's own text may be empty.
+      let text: String = "the connection is lost, or the driver cannot read the last result; connect again"
+      let lasting: KernelError = KernelError(error.kind, "\(text): \(error.text)", cause: error.cause)
+      lastingError = lasting
+      throw lasting
     }
   }
 
@@ -195,16 +221,9 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
 
   /// Whether a text goes on after a semicolon, and MySQL can only run it as one statement, such as a procedure's
   /// definition or an `if`.
-  func takesAsOneStatement(_ sql: String) throws -> Bool {
+  func takesAsOneStatement(_ sql: String) -> Bool {
     let semicolon: UInt8 = UInt8(ascii: ";")
-    guard product == .mysql, sql.utf8.drop(while: { $0 != semicolon }).contains(where: { $0 > 32 && $0 != semicolon })
-    else { return false }
-    if takesBatches == nil {
-      // The question comes through here too. The option may be in `odbc.ini`, and no call of ODBC reports it.
-      takesBatches = true
-      takesBatches = try succeeds("do 0; do 0")
-    }
-    return takesBatches == false
+    return !takesBatches && sql.utf8.drop { $0 != semicolon }.contains { $0 > 32 && $0 != semicolon }
   }
 
   /// Whether the script has begun a transaction. ODBC has no call for that, so other databases count as having none.
@@ -297,10 +316,22 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     try set(.autocommit, 1)
   }
 
+  func cancel() throws -> Bool {
+    if let thread {
+      try thread.kill(through: try ODBCLink(source, dialect: nil))
+      return false
+    }
+    // The lock keeps the handle from being freed. A failure shows in that the call does not end.
+    statements.withLock { _ = $0.last.map { library.cancel(OpaquePointer(bitPattern: $0)) } }
+    return true
+  }
+
   func close() {
     result = nil
     cursor = nil
     if handle != nil {
+      // If the question fails, the rows are reported as lost.
+      try? checkUncommitted()
       // The driver of SQLite does not know of a script's `begin`, and could not disconnect. Without one, this fails.
       if product == .sqlite, mayBeInTransaction { try? run("rollback") }
       // A driver refuses to disconnect within a transaction.

@@ -14,9 +14,13 @@ final class ODBCStatement {
     self.link = link
     library = link.library
     handle = try library.allocate(.statement, in: link.handle)
+    link.statements.withLock { [address = Int(bitPattern: handle)] in $0.append(address) }
   }
 
-  deinit { _ = library.free(ODBCLibrary.Kind.statement.rawValue, handle) }
+  deinit {
+    link.statements.withLock { [address = Int(bitPattern: handle)] in $0.removeAll { $0 == address } }
+    _ = library.free(ODBCLibrary.Kind.statement.rawValue, handle)
+  }
 
   /// Returns memory that stays valid until the handle is freed.
   func allocate(bytes: Int) throws -> UnsafeMutableRawPointer {
@@ -37,9 +41,18 @@ final class ODBCStatement {
   func holdResult() throws { try check(library.setStatement(handle, 6, 3, 0)) }
 
   func execute(_ sql: String) throws {
-    isCompound = try link.takesAsOneStatement(sql)
+    isCompound = link.takesAsOneStatement(sql)
     try check(library.executeText(handle, sql, Int32(ODBCLibrary.terminated)))
-    if link.expectsRows { link.mayHaveUnreadRows = try columnCount() == 0 }
+    try noteUnreadRows()
+  }
+
+  /// A result with a count of rows has no unread ones. For a count of 0, the probe gives the same `row_count()`.
+  private func noteUnreadRows() throws {
+    guard link.expectsRows else { return }
+    var count: Int = 0
+    let hasColumns: Bool = try columnCount() > 0
+    if !hasColumns { try check(library.countRows(handle, &count)) }
+    link.mayHaveUnreadRows = !hasColumns && count <= 0
   }
 
   func columnCount() throws -> Int16 {
@@ -53,7 +66,9 @@ final class ODBCStatement {
     // The results of one statement end with one that has no columns. MariaDB's driver 3.1 would go on to the next part
     // of a compound statement, for which it has no handle, and crash.
     if isCompound, try columnCount() == 0 { return false }
-    return try check(library.nextResult(handle))
+    guard try check(library.nextResult(handle)) else { return false }
+    if link.mayHaveUnreadRows { try noteUnreadRows() }
+    return true
   }
 
   /// Runs a procedure or several statements to their end, and returns the number of further results with columns.

@@ -5,7 +5,7 @@ extension StatementWords {
   private static let readWords: Set<String> = [
     "select", "with", "show", "call", "analyze", "explain", "check", "checksum", "desc", "describe",
   ]
-  /// The first words of frequent statements that leave no rows. After these, no probe may change `row_count()`.
+  /// The first words of frequent statements that leave no rows. They need no probe.
   private static let quietWords: Set<String> = [
     "insert", "replace", "update", "delete", "load", "create", "drop", "set", "begin", "start", "commit", "rollback",
   ]

@@ -1,34 +1,40 @@
-/// The words and signs of SQL for another database, without its comments. Quoting follows PostgreSQL.
+/// The words and signs of SQL for another database, without its comments. Quotes and comments are those of MySQL or
+/// else of PostgreSQL.
 ///
-///     StatementWords("select 1; -- one").plainQuery  // "select 1"
+///     StatementWords("select 1; -- one", .postgresql).plainQuery  // "select 1"
 struct StatementWords {
   /// The tokens of each statement, in lower case. A string or a quoted name is only its first byte.
   private(set) var statements: [[String]] = []
-  /// The text before the semicolon that ends the first statement.
-  private var first: String
+  /// The text before the semicolon that ends the last statement.
+  private(set) var text: String
 
-  init(_ sql: String) {
+  init(_ sql: String, _ dialect: ForeignDialect) {
+    let isMySQL: Bool = dialect == .mysql
     let bytes: [UInt8] = Array(sql.utf8)
     var tokens: [String] = []
     var start: Int = 0
-    first = sql
+    var end: Int = bytes.count
     while start < bytes.count {
       let rest: ArraySlice<UInt8> = bytes[start...]
       let word: Int = bytes[start] == UInt8(ascii: "$") ? 0 : rest.prefix(while: Self.isWordByte).count
-      let comment: Int? = Self.commentEnd(rest)
+      let comment: Int? = isMySQL ? Self.mysqlCommentEnd(rest) : Self.commentEnd(rest)
       if bytes[start] == UInt8(ascii: ";") {
-        if statements.isEmpty { first = String(decoding: bytes[..<start], as: UTF8.self) }
-        if !tokens.isEmpty || statements.isEmpty { statements.append(tokens) }
+        if !tokens.isEmpty || statements.isEmpty {
+          statements.append(tokens)
+          end = start
+        }
         tokens = []
       } else if comment == nil, bytes[start] > 0x20 {
-        let hasEscapes: Bool = tokens.last == "e" && bytes[start - 1] | 0x20 == UInt8(ascii: "e")
+        let hasEscapes: Bool =
+          isMySQL ? rest.first != UInt8(ascii: "`") : tokens.last == "e" && bytes[start - 1] | 0x20 == UInt8(ascii: "e")
         tokens.append(String(decoding: rest.prefix(max(word, 1)), as: UTF8.self).lowercased())
-        start = Self.quoteEnd(rest, hasEscapes: hasEscapes) ?? start + max(word, 1)
+        start = Self.quoteEnd(rest, marks: isMySQL ? "'\"`" : "'\"$", hasEscapes: hasEscapes) ?? start + max(word, 1)
         continue
       }
       start = comment ?? start + 1
     }
     if !tokens.isEmpty { statements.append(tokens) }
+    text = tokens.isEmpty ? String(decoding: bytes[..<end], as: UTF8.self) : sql
   }
 
   private static func isWordByte(_ byte: UInt8) -> Bool {
@@ -48,13 +54,23 @@ struct StatementWords {
     return index
   }
 
-  private static func quoteEnd(_ rest: ArraySlice<UInt8>, hasEscapes: Bool) -> Int? {
+  /// MySQL runs the content of `/*!40000 … */`, so only its opening mark counts as a comment.
+  private static func mysqlCommentEnd(_ rest: ArraySlice<UInt8>) -> Int? {
+    if rest.first == UInt8(ascii: "#") || rest.starts(with: "--".utf8) && rest.dropFirst(2).first ?? 0 <= 0x20 {
+      return rest.firstIndex(of: 10) ?? rest.endIndex
+    }
+    guard rest.starts(with: "/*".utf8) else { return nil }
+    let content: ArraySlice<UInt8> = rest.dropFirst(rest.starts(with: "/*M!".utf8) ? 3 : 2)
+    if content.first == UInt8(ascii: "!") { return content.dropFirst().drop { $0 &- 48 <= 9 }.startIndex }
+    return content.indices.first { content[$0...].starts(with: "*/".utf8) }.map { $0 + 2 } ?? rest.endIndex
+  }
+
+  private static func quoteEnd(_ rest: ArraySlice<UInt8>, marks: String, hasEscapes: Bool) -> Int? {
+    guard marks.utf8.contains(rest[rest.startIndex]) else { return nil }
     var mark: ArraySlice<UInt8> = rest.prefix(1)
     if mark.first == UInt8(ascii: "$") {
       mark = rest.prefix(rest.dropFirst().prefix { Self.isWordByte($0) && $0 != UInt8(ascii: "$") }.count + 2)
       guard mark.last == mark.first else { return nil }
-    } else if !"'\"".utf8.contains(rest[rest.startIndex]) {
-      return nil
     }
     var index: Int = mark.endIndex
     while index < rest.endIndex {
@@ -73,7 +89,7 @@ struct StatementWords {
     let changes: Bool = zip(tokens, tokens.dropFirst()).contains {
       ["(", ")"].contains($0) && ["update", "delete"].contains($1)
     }
-    return changes && tokens.contains("with") ? nil : first
+    return changes && tokens.contains("with") ? nil : text
   }
 
   /// Whether a statement is PostgreSQL's `copy` from or to the client, for which the driver would wait without end.
@@ -85,6 +101,9 @@ struct StatementWords {
       }
     }
   }
+
+  /// Whether a statement asks MySQL for the count of the one before.
+  var readsRowCount: Bool { statements.contains { $0.contains("row_count") } }
 
   /// Whether a statement sets MySQL's `time_zone`.
   var setsZone: Bool { statements.contains { $0.first == "set" && $0.contains("time_zone") } }

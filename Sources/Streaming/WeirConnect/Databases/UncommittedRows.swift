@@ -15,7 +15,10 @@ final class UncommittedRows: Sendable {
 
     func close() -> [ScriptError] {
       entries.withLock { $0 }.compactMap { rows in
-        do { try rows.reportLoss() } catch { return ScriptError(error, at: .none) }
+        do {
+          try rows.closeIfInDoubt()
+          try rows.reportLoss()
+        } catch { return ScriptError(error, at: .none) }
         return nil
       }
     }
@@ -23,6 +26,14 @@ final class UncommittedRows: Sendable {
 
   /// The latest `odbc::append`, and the number of all rows.
   private let state: Mutex<(origin: WarningOrigin, count: Int, isFatal: Bool)?> = Mutex(nil)
+
+  /// The question whether a statement has committed the rows, and the connection that can answer it.
+  private struct Doubt {
+    var isRaised: Bool = false
+    weak var connection: ForeignConnection?
+  }
+
+  private let pending: Mutex<Doubt> = Mutex(Doubt())
 
   var isEmpty: Bool { state.withLock { $0 == nil } }
 
@@ -33,12 +44,27 @@ final class UncommittedRows: Sendable {
     let origin: WarningOrigin = WarningOrigin(call)
     let isFatal: Bool = call.session.fails(on: .openTransaction)
     state.withLock { $0 = (origin, count + ($0?.count ?? 0), isFatal) }
+    pending.withLock { [connection = call.foreignConnection] in $0.connection = connection }
     let register: Register = call.session.site.services.service { Register() }
     register.entries.withLock { $0 = $0.filter { $0 !== self && !$0.isEmpty } + [self] }
   }
 
   /// Forgets the rows, because the script has ended their transaction.
   func settle() { state.withLock { $0 = nil } }
+
+  /// Notes that a statement may have committed the rows.
+  func doubt() { pending.withLock { $0.isRaised = true } }
+
+  /// Whether the database has to be asked about the rows. The caller does that.
+  func takeDoubt() -> Bool { pending.withLock { exchange(&$0.isRaised, with: false) } && !isEmpty }
+
+  /// A link asks the database before it closes.
+  private func closeIfInDoubt() throws {
+    guard let connection = pending.withLock({ $0.isRaised ? $0.connection : nil }), !isEmpty, connection.isOpen else {
+      return
+    }
+    try connection.exclusively { connection.close() }
+  }
 
   /// - Throws: `.value` when warnings are errors.
   func reportLoss() throws {

@@ -1,0 +1,195 @@
+"""The state of a session in another database: its `row_count()`, and cancelled statements."""
+
+import json
+import os
+import signal
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+import weir as package
+from conftest import BINARY
+from database_servers import DatabaseServer, MariaDB, PostgreSQL
+from peers import eventually, printed, weir
+
+pytestmark = pytest.mark.skipif("WEIR_DATABASE_SERVERS" not in os.environ, reason="a part of .ci/slow")
+RAISE = "update t set v = v + 10"
+SETUP = f"""drop database test; create database test; use test;
+create table t (v int, s text); insert into t values (1, 'a'), (2, 'b');
+delimiter //
+create procedure raise_all() {RAISE}//
+create procedure raise_and_commit() begin commit; {RAISE}; end//
+"""
+COUNTED = [
+    RAISE,
+    f"{RAISE} where v = 0",
+    f"# raise the prices; it's time\n{RAISE}",
+    f"-- it's time\n{RAISE}",
+    f"/* a /* b */ {RAISE}",
+    f"/*!40000 {RAISE} */",
+    f"/*M!100100 {RAISE} */",
+    f"{RAISE} where v > 0--1",
+    r"delete from t where s not in ('O\'Neil', 'returning')",
+    r'delete from t where s not in ("\"", ";", "returning")',
+    "insert into t select v as `returning`, '$a$' from t",
+    "replace into t values (3, 'c'), (4, 'd'), (5, 'e')",
+    "insert into t values (3, 'c') returning v",
+    "alter table t engine=MyISAM",
+    "alter table t modify v bigint",
+    "create table u as select * from t",
+    "truncate t",
+    "rename table t to u",
+    "select max(v) into @v from t",
+    "select * from t",
+    "do 1 + 1",
+    "set @a = 1",
+    "call raise_all()",
+    f"set statement max_statement_time=9 for {RAISE}",
+    f"begin not atomic {RAISE}; end",
+    f"if 1 then {RAISE}; end if",
+    "analyze table t",
+    "optimize table t",
+    "# upkeep\noptimize table t",
+    "optimize table t; -- upkeep",
+    "/*!40000 optimize table t */",
+    "values (1), (2)",
+    "update missing set v = 1",
+    "alter table missing engine=MyISAM",
+]
+# In a batch, the server takes a comment after a semicolon for a statement of its own.
+SINGLE = [f"{RAISE}; # done"]
+BATCHES = [f"do 1; {RAISE}", f"{RAISE}; do 1", f"truncate t; insert into t values (1, ''); {RAISE}"]
+
+
+@pytest.fixture(scope="module")
+def mariadb() -> Iterator[DatabaseServer]:
+    with MariaDB() as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def postgresql() -> Iterator[DatabaseServer]:
+    with PostgreSQL() as server:
+        yield server
+
+
+def count_of_own_client(server: DatabaseServer, statement: str) -> str:
+    server.sql(SETUP)
+    text = f"delimiter //\n{statement}\n//\nselect row_count()//"
+    run = subprocess.run([*server.client, "--force"], input=text, capture_output=True, text=True)
+    return run.stdout.splitlines()[-1]
+
+
+@pytest.mark.parametrize("options", ["", ";OPTION=67108864"])
+def test_row_count_is_that_of_the_databases_own_client(mariadb: DatabaseServer, options: str) -> None:
+    wrong = []
+    with package.connect() as s:
+        for statement in COUNTED + (BATCHES if options else SINGLE):
+            expected = count_of_own_client(mariadb, statement)
+            for function in ["execute", "query"]:
+                mariadb.sql(SETUP)
+                count = s.run(f"""c = odbc::connect("{mariadb.source}{options}")
+                    try {{ odbc::{function}(c, {json.dumps(statement)}) }} catch (e) {{ }}
+                    odbc::query(c, "select row_count() as n, ';' as s").n[0]""")
+                if str(count) != expected:
+                    wrong.append((statement, function, count, expected))
+    assert not wrong, "\n".join(map(str, wrong))
+
+
+def test_a_new_connection_has_no_warnings(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    assert printed(tmp_path, f'odbc::query("{mariadb.source}", "show warnings").size()') == ["0"]
+
+
+@pytest.mark.parametrize("end", ["", "odbc::close(c)", "d = syncDict(STRING, ANY, `links); d[`c] = c"])
+@pytest.mark.parametrize("procedure", ["raise_all", "raise_and_commit"])
+def test_a_call_after_an_append_keeps_its_count(
+    mariadb: DatabaseServer, tmp_path: Path, procedure: str, end: str
+) -> None:
+    mariadb.sql(SETUP)
+    script = f"""c = odbc::connect("{mariadb.source}"); odbc::execute(c, "begin")
+        odbc::append(c, table([3] as v, [`c] as s), `t); odbc::execute(c, "call {procedure}()")
+        print(odbc::query(c, "select row_count() as n").n[0]); {end}"""
+    done = weir(tmp_path, script)
+    assert done.stdout == "3\n" and ("open-transaction" in done.stderr) == (procedure == "raise_all"), done
+
+
+def test_handler_is_refused_and_the_connection_goes_on(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    script = f"""c = odbc::connect("{mariadb.source}")
+        try {{ odbc::query(c, "handler t read first") }} catch (e) {{ print(e[1]) }}
+        odbc::query(c, "select 5 as v").v[0]"""
+    refusal, value = printed(tmp_path, script)
+    assert "cannot read the rows of `handler`" in refusal and value == "5"
+
+
+# Each of these runs for ten minutes unless it is cancelled, and has changed a row by then.
+SLOW = {
+    "postgresql execute": 'odbc::execute(SOURCE, "delete from slow where v = 1 or pg_sleep(600) is null")',
+    "postgresql query": 'odbc::query(SOURCE, "select pg_sleep(600) is null from slow")',
+    "postgresql append": "odbc::append(SOURCE, table(3 4 as v), `slow)",
+    "mariadb execute": 'odbc::execute(SOURCE, "delete from slow where v = 1 or sleep(600) >= 0")',
+    "mariadb block": 'odbc::execute(SOURCE, "begin not atomic do sleep(600); delete from slow; end")',
+    "mariadb query": 'odbc::query(SOURCE, "select sleep(600) from slow")',
+    "mariadb append": "odbc::append(SOURCE, table(3 4 as v), `slow)",
+    "mariadb load": 'mysql::load(mysql::connect(ACCOUNT), "select sleep(600) from slow")',
+}
+TRIGGERS = {
+    "postgresql": """create or replace function pause() returns trigger language plpgsql
+        as $$ begin perform pg_sleep(600 * (new.v - 3)); return new; end $$;
+        create trigger pause before insert on slow for each row execute function pause()""",
+    "mariadb": "create trigger pause before insert on slow for each row set @a = sleep(600 * (new.v - 3))",
+}
+SLEEPING = {
+    "postgresql": "select count(*) from pg_stat_activity where wait_event = 'PgSleep'",
+    "mariadb": "select count(*) from information_schema.processlist where state = 'User sleep'",
+}
+
+
+@pytest.mark.parametrize("way", ["Ctrl-C", "timeout", "cancelJob"])
+@pytest.mark.parametrize("case", SLOW)
+def test_a_stopped_statement_is_cancelled(request: pytest.FixtureRequest, tmp_path: Path, case: str, way: str) -> None:
+    kind = case.split()[0]
+    server = request.getfixturevalue(kind)
+    server.sql(
+        f"drop table if exists slow; create table slow (v int); insert into slow values (1), (2); {TRIGGERS[kind]}"
+    )
+    call = SLOW[case].replace("SOURCE", f'"{server.source}"').replace("ACCOUNT", getattr(server, "account", ""))
+
+    def sleepers() -> int:
+        return int(server.sql(SLEEPING[kind])[0][0])
+
+    if way == "Ctrl-C":
+        with subprocess.Popen([BINARY, "--home", "home", "-c", call], cwd=tmp_path) as process:
+            try:
+                eventually(sleepers)
+                process.send_signal(signal.SIGINT)
+                assert process.wait(60) in (130, -signal.SIGINT)
+            finally:
+                process.kill()
+    with package.connect() as s:
+        if way == "timeout":
+            with pytest.raises(package.Interrupted):
+                s.run(call, timeout=0.5)
+        elif way == "cancelJob":
+            s.run(f'def slow() {{ {call} }}; id = submitJob("slow", "", slow)')
+            eventually(sleepers)
+            s.run("cancelJob(id)")
+        eventually(lambda: sleepers() == 0)
+    # The lock waits for the end of the cancelled transaction.
+    assert server.sql("select v from slow order by v for update") == [["1"], ["2"]]
+
+
+def test_a_cancellation_that_fails_is_reported(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    mariadb.sql("create user alone with max_user_connections 1; grant all on test.* to alone")
+    call = f'odbc::execute("{mariadb.source.replace("root", "alone")}", "do sleep(600)")'
+    command = [BINARY, "--home", "home", "-c", call]
+    with subprocess.Popen(command, cwd=tmp_path, stderr=subprocess.PIPE, text=True) as process:
+        try:
+            eventually(lambda: mariadb.sql(SLEEPING["mariadb"]) == [["1"]])
+            process.send_signal(signal.SIGINT)
+            errors = process.communicate(timeout=60)[1]
+        finally:
+            process.kill()
+            mariadb.sql("kill user alone")
+    assert "may still finish the interrupted statement" in errors and "max_user_connections" in errors
