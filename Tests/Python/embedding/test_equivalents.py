@@ -98,6 +98,23 @@ def test_a_cell_finds_a_frame_each_time(shell: InteractiveShell, s: weir.Session
 
 
 @pytest.mark.parametrize(
+    "script",
+    [
+        "def clean(df) { df = select a from df; return df }\nsize(clean(df))",
+        "def rows_of(df): size(df)\nrows_of(df=df)",
+        "DF = 1; size(df)",
+        "exec count(*) from df where df = 5",
+        "n = 0\ndf.size()",
+        "n = 0; for (row in df) n += 1; n",
+    ],
+)
+def test_no_stale_copy_hides_a_frame(shell: InteractiveShell, s: weir.Session, script: str) -> None:
+    shell.user_ns["df"]["df"] = 5
+    assert cell(shell, script) == 2 and "df" not in s
+    assert len(cell(shell, "df")) == 2
+
+
+@pytest.mark.parametrize(
     ("script", "rows"),
     [
         ("df = select * from df", [(1, 10), (2, 20)]),

@@ -20,7 +20,7 @@ def lent(session: Session, script: str, scope: Mapping[str, object], outputs: Co
     copies: dict[str, Any] = {}
     refusals: dict[str, Exception] = {}
     try:
-        for name, frame in query.frames(scope if session._policy is None else {}, ("update", "share", "=")).items():
+        for name, frame in query.script_frames(scope if session._policy is None else {}).items():
             if _has_meaning(session, name, pairs):
                 continue
             needs_all: bool = name in outputs or ("delete", "from") in pairs
@@ -31,9 +31,8 @@ def lent(session: Session, script: str, scope: Mapping[str, object], outputs: Co
                 # The word may also be a column or a parameter, and then the cell does not need the frame.
                 refusals[name] = error
         yield
-        copies = {
-            name: copy for name, copy in copies.items() if name not in outputs and (name.lower(), "=") not in pairs
-        }
+        for name in {*outputs, *query.assigned()}:
+            copies.pop(name, None)
     except Error as error:
         if refusal := refusals.get(unknown_name(error) or ""):
             raise refusal from None

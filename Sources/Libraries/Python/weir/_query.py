@@ -135,14 +135,36 @@ class Query:
         """Each token with the one after it, in lower case. The last one has an empty string."""
         return {(word.lower(), self._word(index + 1)) for index, word in enumerate(self._words)}
 
-    def frames(self, scope: Mapping[str, object], also_after: tuple[str, ...] = ()) -> dict[str, Any]:
-        """The frames of `scope` whose names stand where a table of a query may, or after one of `also_after`."""
-        before: tuple[str, ...] = ("from", "join", "(", ",", *also_after)
+    def frames(self, scope: Mapping[str, object]) -> dict[str, Any]:
+        """The frames of `scope` whose names stand where a table may."""
         return {
             word: scope[word]
             for index, word in enumerate(self._words)
-            if self._word(index - 1) in before and _is_frame(scope.get(word))
+            if self._word(index - 1) in ("from", "join", "(", ",") and _is_frame(scope.get(word))
         }
+
+    def script_frames(self, scope: Mapping[str, object]) -> dict[str, Any]:
+        """The `frames`, and those that stand where other statements take a table, as in `df.size()`."""
+        return self.frames(scope) | {
+            word: scope[word]
+            for index, word in enumerate(self._words)
+            if _is_frame(scope.get(word))
+            and (
+                self._word(index - 1) in ("update", "share", "=", "in", "", ";")
+                or (self._word(index + 1), self._word(index + 3)) == (".", "(")
+            )
+        }
+
+    def assigned(self) -> set[str]:
+        """The names that are assigned outside of all brackets. Parameters, local variables and columns are not."""
+        names: set[str] = set()
+        depth: int = 0
+        before_column: tuple[str, ...] = ("where", "and", "or", "not", "on", "having", "when", "set", ",", ".")
+        for index, word in enumerate(self._words):
+            depth += (word in ("(", "{")) - (word in (")", "}"))
+            if depth == 0 and self._word(index + 1) == "=" and self._word(index - 1) not in before_column:
+                names.add(word)
+        return names
 
     def narrowed(self, name: str, frame: Any) -> Any:
         """The frame without the columns that the query cannot read, which would only be copied, or refused."""
