@@ -47,6 +47,7 @@ COUNTED = [
     "set @a = 1",
     "call raise_all()",
     f"set statement max_statement_time=9 for {RAISE}",
+    "set statement max_statement_time=9 for select 1 into @a",
     f"begin not atomic {RAISE}; end",
     f"if 1 then {RAISE}; end if",
     "analyze table t",
@@ -113,6 +114,22 @@ def test_a_call_after_an_append_keeps_its_count(
         print(odbc::query(c, "select row_count() as n").n[0]); {end}"""
     done = weir(tmp_path, script)
     assert done.stdout == "3\n" and ("open-transaction" in done.stderr) == (procedure == "raise_all"), done
+
+
+def test_rows_of_a_connection_that_is_lost_after_a_call_are_reported(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    mariadb.sql(SETUP)
+    script = f"""c = odbc::connect("{mariadb.source}"); id = odbc::query(c, "select connection_id() as id").id[0]
+        odbc::execute(c, "begin"); odbc::append(c, table([3] as v, [`c] as s), `t); odbc::execute(c, "call raise_all()")
+        odbc::execute("{mariadb.source}", "kill " + string(id)); odbc::close(c)"""
+    assert "discards 1 appended row" in weir(tmp_path, script).stderr
+
+
+def test_unread_rows_are_noticed_without_backslash_escapes(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    mariadb.sql(SETUP)
+    script = rf"""c = odbc::connect("{mariadb.source}"); odbc::execute(c, "set sql_mode = 'NO_BACKSLASH_ESCAPES'")
+        odbc::execute(c, "insert into t values (3, 'C:\\')returning v"); odbc::query(c, "select 5")"""
+    done = weir(tmp_path, script)
+    assert done.returncode == 1 and "connect again" in done.stderr, done
 
 
 def test_handler_is_refused_and_the_connection_goes_on(mariadb: DatabaseServer, tmp_path: Path) -> None:
@@ -193,3 +210,20 @@ def test_a_cancellation_that_fails_is_reported(mariadb: DatabaseServer, tmp_path
             process.kill()
             mariadb.sql("kill user alone")
     assert "may still finish the interrupted statement" in errors and "max_user_connections" in errors
+
+
+def test_an_id_from_before_the_servers_start_is_not_killed(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    # The first connection sees an early clock, as if the server had restarted since.
+    mariadb.sql("create user early; grant all on test.* to early; set global init_connect = 'set timestamp = 1000'")
+    call = f'odbc::execute("{mariadb.source.replace("root", "early")}", "do sleep(600)")'
+    command = [BINARY, "--home", "home", "-c", call]
+    with subprocess.Popen(command, cwd=tmp_path, stderr=subprocess.PIPE, text=True) as process:
+        try:
+            eventually(lambda: "do sleep(600)" in str(mariadb.sql("show processlist")))
+            mariadb.sql("set global init_connect = ''")
+            process.send_signal(signal.SIGINT)
+            errors = process.communicate(timeout=60)[1]
+        finally:
+            process.kill()
+            mariadb.sql("set global init_connect = ''; kill user early")
+    assert "the server has restarted" in errors

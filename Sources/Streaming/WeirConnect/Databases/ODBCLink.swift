@@ -28,7 +28,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   /// Whether that can happen to the running statement, if it shows no columns.
   private(set) var expectsRows: Bool = false
   /// Whether the last statement has run in a block, whose `row_count()` is 0 although it has returned rows.
-  private var wasInBlock: Bool = false
+  var wasInBlock: Bool = false
   /// The error of all statements after such rows. The driver would take them for the replies.
   private var lastingError: KernelError?
   private var mysqlZone: ForeignZone = .unknown
@@ -156,7 +156,10 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
 
   /// Finds out whether the appended rows are still uncommitted, if a statement may have committed them.
   func checkUncommitted() throws {
-    if uncommitted.takeDoubt(), try !isInTransaction() { uncommitted.settle() }
+    guard uncommitted.takeDoubt(), try !isInTransaction() else { return }
+    // A lost connection has no transaction either, but it has discarded the rows.
+    if product == .mysql { try run("do 0 + 0") }
+    uncommitted.settle()
   }
 
   /// Runs a text of the script, so that it neither crashes nor hangs the driver.

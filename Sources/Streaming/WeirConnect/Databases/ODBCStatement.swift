@@ -43,6 +43,7 @@ final class ODBCStatement {
   func execute(_ sql: String) throws {
     isCompound = link.takesAsOneStatement(sql)
     try check(library.executeText(handle, sql, Int32(ODBCLibrary.terminated)))
+    if link.wasInBlock { link.wasInBlock = try columnCount() > 0 }
     try noteUnreadRows()
   }
 

@@ -36,6 +36,10 @@ extension StatementWords {
   var leavesNoRows: Bool {
     let words: [String] = firstWords
     guard let first = words.first, first == "call" || Self.quietWords.contains(first) else { return false }
+    // Under `NO_BACKSLASH_ESCAPES`, a string may end before this word.
+    if text.utf8.contains(UInt8(ascii: "\\")), text.lowercased().utf8.firstRange(of: "returning".utf8) != nil {
+      return false
+    }
     return !words.starts(with: ["set", "statement"]) && !words.contains("returning") && !hasUnreadRows
   }
 }
