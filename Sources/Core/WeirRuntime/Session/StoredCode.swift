@@ -33,6 +33,11 @@ extension SessionContext {
   }
 }
 
+extension Call {
+  /// The rules of the code that makes this call. Unlike `session.legacy`, they also hold in an inlined function.
+  package var rules: LegacyRules { session.rules(at: span) }
+}
+
 extension FunctionCode {
   /// The body for the inliner and for typed loops, which take no SQL statements.
   var bodyWithoutSQLRules: Action? {

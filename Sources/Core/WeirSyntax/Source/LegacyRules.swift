@@ -11,7 +11,7 @@ package struct LegacyRules: Sendable, Equatable {
   package let format: UInt8
 
   /// The format with which code is stored now.
-  package static let currentFormat: UInt8 = 9
+  package static let currentFormat: UInt8 = 10
   /// The rules of new code.
   package static let current = LegacyRules(format: currentFormat)
   /// The rules of functions that were stored before functions had a format mark.
@@ -37,7 +37,8 @@ package struct LegacyRules: Sendable, Equatable {
   package var ofSubqueries: LegacyRules { isUpTo6 ? LegacyRules(format: 6) : self }
   /// The rules of the windows of a time-series query that reads only tables of the script, which no server has.
   package var ofScriptTables: LegacyRules { combined(with: LegacyRules(format: 8)) }
-  /// Whether all former meanings are those of SQL statements, so that other code computes as new code does.
+  /// Whether code outside of SQL statements may run without these rules in its session, as it does when it is inlined.
+  /// The options of format 9 allow that, because they are found by the source location.
   package var concernsOnlySQL: Bool { !isUpTo6 }
 
   private var isUpTo2: Bool { format <= 2 }
@@ -46,6 +47,7 @@ package struct LegacyRules: Sendable, Equatable {
   private var isUpTo6: Bool { format <= 6 }
   private var isUpTo7: Bool { format <= 7 }
   private var isUpTo8: Bool { format <= 8 }
+  private var isUpTo9: Bool { format <= 9 }
 }
 
 // MARK: Syntax
@@ -79,6 +81,9 @@ extension LegacyRules {
   package var lacksCommentsInChanges: Bool { isUpTo5 }
   /// A line that begins with a minus does not continue a query.
   package var endsQueryBeforeLeadingMinus: Bool { isUpTo5 }
+
+  /// A blank outside of ASCII, such as a no-break space, does not end a string that begins with a backquote.
+  package var keepsWideBlanksInWords: Bool { isUpTo9 }
 }
 
 // MARK: Functions of scripts
@@ -134,6 +139,19 @@ extension LegacyRules {
   package var storesDisplayedMetacode: Bool { isUpTo7 }
   /// A window engine keeps the rows of an aggregate over `iif` or `case`, and not a state.
   package var keepsRowsOfChoices: Bool { isUpTo7 }
+
+  /// `%` of DOUBLE scalars is computed from the rounded quotient, so `10.5 % 0.05` is 0.
+  package var roundsScalarRemainders: Bool { isUpTo9 }
+  /// `-x` of a floating-point scalar 0 is the negative zero.
+  package var negatesScalarZero: Bool { isUpTo9 }
+  /// The string `nan`, and a scalar NaN of the other floating-point type, are converted to null.
+  package var convertsNaNToNull: Bool { isUpTo9 }
+  /// `group by` does not add its keys to a result if the query has a window function.
+  package var omitsKeysBesideWindows: Bool { isUpTo9 }
+  /// With a trading calendar, `asFreq` takes the rows at midnight, and resampled labels keep their type.
+  package var samplesTradingDaysAtMidnight: Bool { isUpTo9 }
+  /// `mimax` and its kin give null instead of -1 for a window without values.
+  package var hasNullWindowPositions: Bool { isUpTo9 }
 }
 
 // MARK: Time-series statements and expressions

@@ -85,4 +85,6 @@ package enum Warning: String, CaseIterable, Sendable {
   case tableFormat = "table-format"
   case rowCount = "row-count"
   case renamedColumns = "renamed-columns"
+  case missedLabels = "missed-labels"
+  case matrixIndex = "matrix-index"
 }

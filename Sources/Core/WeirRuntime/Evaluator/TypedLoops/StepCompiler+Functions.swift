@@ -16,7 +16,9 @@ extension StepCompiler {
 
   /// - Parameter inputs: the slots that have values when the body begins.
   mutating func compile(_ own: FunctionCode, inputs: [Int], resultTag: UInt64) throws(Unsupported) {
-    guard let body = own.body, !own.definition.parameters.contains(where: \.isMutable) else { throw Unsupported() }
+    guard let body = own.bodyWithoutSQLRules, !own.definition.parameters.contains(where: \.isMutable) else {
+      throw Unsupported()
+    }
     var registers: [TypedRegister] = []
     locals = [:]
     for slot in inputs {
