@@ -14,7 +14,7 @@ NUMBERS = {
     "SHORT": ["-3h", "short()"],
     "INT": ["0", "2", "-7", "16777217", "2147483647", "int()"],
     "LONG": ["3l", "-90000l", "9007199791611905l", "9223372036854775807l", "long()"],
-    "FLOAT": ["0.1f", "-2.5f", "0.0f", "float(3e38)", "float(3e38) * 9", "float()"],
+    "FLOAT": ["0.1f", "-2.5f", "0.0f", "float(3e38)", "float(3e38) * 9", "float(3e38) * 9 * 0", "float()"],
     "DOUBLE": ["0.3", "-1.005", "0.0", "2.5", "1e300", "-1e300 * 1e300", "1e300 * 1e300 * 0", "double()"],
 }
 TIMES = {
@@ -40,7 +40,8 @@ INTEGERS = {name: NUMBERS[name] for name in ["INT", "LONG"]}
 FLOATS = {name: NUMBERS[name] for name in ["FLOAT", "DOUBLE"]}
 SOME = INTEGERS | FLOATS | {"DATE": TIMES["DATE"]}
 PARAMETERS = {"INT": ["0", "3", "int()"], "DOUBLE": ["0.4", "-1.0", "1e300 * 1e300", "double()"]}
-POINTS = {"INT": ["1", "int()"], "FLOAT": ["0.1f"], "DOUBLE": ["0.0", "0.3", "-2.5", "double()"], "STRING": ['"B"']}
+POINTS = {"INT": ["1", "int()"], "FLOAT": ["0.1f"], "STRING": ['"B"']}
+POINTS["DOUBLE"] = ["0.0", "0.3", "-2.5", "1e300 * 1e300 * 0", "double()"]
 NONE = {"INT": ["0"]}
 
 OPERATORS = ["x + y", "x - y", "x * y", "x / y", "x \\ y", "mod(x, y)", "x < y", "x >= y", "x == y", "pow(x, y)"]
@@ -96,8 +97,10 @@ SHOWN = """
 def shown(f, x, y) {
   try { r = f(x, y) } catch (ex) { return "error" }
   if (form(r) == VECTOR) r = r[0]
-  isFinite = (type(r) == DOUBLE || type(r) == FLOAT) && !isNanInf(r, true)
-  return typestr(r) + " " + (isFinite ? format(r + 0.0, "0.00000000000000000E0") : string(type(r) == CHAR ? int(r) : r))
+  if (type(r) != DOUBLE && type(r) != FLOAT) return typestr(r) + " " + string(type(r) == CHAR ? int(r) : r)
+  // NaN prints as null does, and printed digits hide the last bits.
+  if (isNanInf(r, true)) return typestr(r) + " " + string(r) + " " + string(isNanInf(r))
+  return concat([typestr(r), string(r), string(signbit(r)), string(hashBucket(double(r), 2147483647))], " ")
 }
 """
 

@@ -43,7 +43,8 @@ package enum Clipping {
     of value: borrowing Cell, _ low: borrowing Cell, _ high: borrowing Cell, _ clipped: borrowing Cell
   ) throws -> Cell {
     if value.isScalar {
-      return value.isNull ? value.copy() : try clipped.castScalar(to: value.elementType, scale: value.scale)
+      guard !value.isNull else { return .null(value.elementType, scale: value.scale) }
+      return try clipped.castScalar(to: value.elementType, scale: value.scale)
     }
     guard let result = flat(clipped), let original = flat(value) else { return clipped.copy() }
     let typed = try result.cast(to: original.type, scale: original.scale)

@@ -78,7 +78,10 @@ package func mappingNumbersInPieces(_ call: borrowing Call, _ index: Int, _ body
 func castInPieces(_ call: borrowing Call, to type: ElementType, scale: Int = 0) throws -> Cell {
   let result = try castUnchecked(call, to: type, scale: scale)
   try call.checkCast(to: type, scale: scale, result: result)
-  return result
+  guard type.isFloating, case let own = call[0].elementType, own != type, call[0].set == nil,
+    result.isScalar ? result.isNull : !own.isNumeric && !own.isDecimal, call.rules.convertsNaNToNull
+  else { return result }
+  return try OperatorKernel.mapElements(result, call.name) { try $0.withNullForNaN() }
 }
 
 private func castUnchecked(_ call: borrowing Call, to type: ElementType, scale: Int) throws -> Cell {

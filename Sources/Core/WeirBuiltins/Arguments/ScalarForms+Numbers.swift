@@ -47,7 +47,7 @@ extension ScalarForms {
   @inline(__always)
   static func mapping(_ argument: RawCell, _ body: (Double) -> Double) -> RawCell? {
     guard let value = argument.number else { return nil }
-    return Cell.double(value.isNull ? value : body(value).orNull).raw
+    return Cell.double(value.isNull ? .null : body(value).orNull).raw
   }
 
   static func round(_ call: borrowing Call) -> RawCell? {
@@ -84,7 +84,8 @@ extension ScalarForms {
     let argument: RawCell = call.words(0)
     guard argument.isFloating || argument.tag == Cell.intTag || argument.tag == Cell.longTag else { return nil }
     guard !argument.isNullScalar else { return argument }
-    return RawCell(tag: argument.tag, bits: argument.isFloating ? argument.bits ^ (1 << 63) : 0 &- argument.bits)
+    let bits: UInt64 = argument.isFloating ? (0 - Double(bitPattern: argument.bits)).bitPattern : 0 &- argument.bits
+    return RawCell(tag: argument.tag, bits: bits)
   }
 
   static func bitNot(_ call: borrowing Call) -> RawCell? {
@@ -101,7 +102,7 @@ extension ScalarForms {
     guard value.tag == Cell.doubleTag, let number = value.number, let least = low.number, let most = high.number,
       least > .null, most > .null
     else { return nil }
-    guard number > .null else { return number.isNull ? value : nil }
+    guard number > .null else { return number.isNull ? Cell.double(.null).raw : nil }
     let raised: Double = least < number ? number : least
     return Cell.double(raised < most ? raised : most).raw
   }
@@ -134,6 +135,8 @@ extension ScalarForms {
       own.isNumeric || own.isTemporal || own.isDecimal && type == .double,
       let result = try? call[0].castScalar(to: type).intoRaw()
     else { return nil }
+    // The conversion of NaN depends on `LegacyRules`.
+    if result.isFloating, Double(bitPattern: result.bits).isNaN { return nil }
     guard !value.isNullScalar, type != .bool else { return result }
     guard !result.isNullScalar else { return nil }
     let isKept: Bool =
@@ -244,6 +247,6 @@ extension ScalarForms {
     guard call.words(0).tag == Cell.doubleTag, let value = call.words(0).number, let fill = call.words(1).number else {
       return nil
     }
-    return Cell.double(value.isFinite ? value : fill).raw
+    return Cell.double(value.isFinite ? value : fill.nullIfNaN).raw
   }
 }

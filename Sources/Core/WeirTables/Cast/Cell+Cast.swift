@@ -60,9 +60,12 @@ extension Cell {
     if own == type, !type.isDecimal || self.scale == scale { return copy() }
     if type == .any { return copy() }
     guard isScalar else { throw KernelError.type("a \(form) of \(own.name) cannot be converted to \(type.name)") }
-    if isNull { return .null(type, scale: scale) }
+    if isNull { return convertedNull(type, scale: scale) }
     if let string = stringValue {
-      return type.isLiteral ? .literal(string, type) : try ScalarParser.parse(string, as: type, scale: scale)
+      guard !type.isLiteral else { return .literal(string, type) }
+      let parsed: Cell = try ScalarParser.parse(string, as: type, scale: scale)
+      guard type.isFloating, parsed.isNull, ScalarParser.spellsNaN(string) else { return parsed }
+      return Cell.double(.nan).convertedNull(type, scale: 0)
     }
     switch type.category {
     case .logical:
@@ -79,6 +82,12 @@ extension Cell {
     case .decimal: return try castToDecimal(type, scale: scale)
     default: throw KernelError.type("a \(own.name) cannot be converted to \(type.name)")
     }
+  }
+
+  /// A null scalar in another type. NaN stays NaN among the floating-point types, as it does in a vector.
+  func convertedNull(_ type: ElementType, scale: Int) -> Cell {
+    guard type.isFloating, elementType.isFloating, rawDouble.isNaN else { return .null(type, scale: scale) }
+    return type == .float ? .float(.nan) : .double(.nan)
   }
 
   /// The fast conversions of loops: among INT, LONG and DOUBLE. Gives `.missing` for all others.

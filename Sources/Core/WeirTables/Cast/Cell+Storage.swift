@@ -6,7 +6,7 @@ extension Cell {
     if elementType == type, isScalar, !type.isDecimal || self.scale == scale { return copy() }
     if type == .any { return copy() }
     guard isScalar else { throw incompatible(type) }
-    if isNull { return .null(type, scale: scale) }
+    if isNull { return convertedNull(type, scale: scale) }
     let own = elementType
     if type.isLiteral {
       guard own.category != .other else { throw incompatible(type) }
@@ -35,8 +35,10 @@ extension Cell {
   }
 
   private func incompatible(_ expected: ElementType) -> KernelError {
-    KernelError.type(
-      "Incompatible type. Expected: \(expected.name), Actual: \(isScalar || form == .vector ? elementType.name : "\(form)".uppercased())"
-    ).hinting(form == .vector && elementType == expected ? "one element cannot take a vector" : nil)
+    let isWrongForm: Bool = form == .vector && elementType == expected
+    let actual: String = isScalar || form == .vector ? elementType.name : "\(form)".uppercased()
+    return KernelError.type(
+      "Incompatible type. Expected: \(expected.name), Actual: \(actual)\(isWrongForm ? " VECTOR" : "")"
+    ).hinting(isWrongForm ? "one element cannot take a vector" : nil)
   }
 }

@@ -35,7 +35,7 @@ struct NumericSide {
     isScalar = true
     count = 1
     switch storage {
-    case .float: raw.storeBytes(of: cell.isNull ? .null : Float(cell.rawDouble), as: Float.self)
+    case .float: raw.storeBytes(of: cell.rawDouble == .null ? .null : Float(cell.rawDouble), as: Float.self)
     // The lowest bytes of an integer are the integer in a narrower type.
     default: slot.pointee = cell.rawInteger
     }

@@ -99,6 +99,14 @@ package enum ScalarParser {
     return type == .float ? .float(Float(value)) : .double(value)
   }
 
+  /// Whether a text is `nan` in any case, also with a sign and with blanks around it. `parse` reads it as null, as the
+  /// loaders of files need it.
+  static func spellsNaN(_ text: String) -> Bool {
+    var word: Substring.UTF8View = text[...].utf8.drop { $0 <= 32 }
+    if word.first == UInt8(ascii: "-") || word.first == UInt8(ascii: "+") { word = word.dropFirst() }
+    return word.prefix(3).elementsEqual("nan".utf8) { $0 | 32 == $1 } && word.dropFirst(3).allSatisfy { $0 <= 32 }
+  }
+
   /// `1.23E5` as `123000`; nil for a number without an exponent.
   private static func withoutExponent(_ bytes: UnsafeBufferPointer<UInt8>) -> [UInt8]? {
     guard let mark = bytes.firstIndex(where: { $0 | 0x20 == UInt8(ascii: "e") }),

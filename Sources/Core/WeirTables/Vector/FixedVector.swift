@@ -257,7 +257,7 @@ package final class FixedVector: Vector, @unchecked Sendable {
     case .int16: address.storeBytes(of: Int16(truncatingIfNeeded: value.rawInteger), as: Int16.self)
     case .int32: address.storeBytes(of: Int32(truncatingIfNeeded: value.rawInteger), as: Int32.self)
     case .int64: address.storeBytes(of: value.rawInteger, as: Int64.self)
-    case .float: address.storeBytes(of: value.rawDouble.isNull ? .null : Float(value.rawDouble), as: Float.self)
+    case .float: address.storeBytes(of: value.rawDouble == .null ? .null : Float(value.rawDouble), as: Float.self)
     case .double: address.storeBytes(of: value.rawDouble, as: Double.self)
     default: address.storeBytes(of: value.wideValue ?? type.nullWide, as: Wide.self)
     }
@@ -272,7 +272,7 @@ package final class FixedVector: Vector, @unchecked Sendable {
     case .int32: pointer(Int32.self).update(repeating: Int32(truncatingIfNeeded: value.rawInteger), count: count)
     case .int64: pointer(Int64.self).update(repeating: value.rawInteger, count: count)
     case .float:
-      pointer(Float.self).update(repeating: value.rawDouble.isNull ? .null : Float(value.rawDouble), count: count)
+      pointer(Float.self).update(repeating: value.rawDouble == .null ? .null : Float(value.rawDouble), count: count)
     case .double: pointer(Double.self).update(repeating: value.rawDouble, count: count)
     default: pointer(Wide.self).update(repeating: value.wideValue ?? type.nullWide, count: count)
     }

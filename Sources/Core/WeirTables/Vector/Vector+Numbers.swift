@@ -25,6 +25,12 @@ extension Vector {
     return (0..<tuple.count).allSatisfy { index in tuple.withCell(index) { $0.isScalar && $0.isNull } }
   }
 
+  /// The elements, with the usual bits of null for each NaN.
+  package final func withNullForNaN() throws -> Vector {
+    guard type.isFloating, hasNull else { return self }
+    return try gather((0..<count).mapRows { isNull(at: $0) ? -1 : $0 })
+  }
+
   /// The elements as DOUBLE; the vector itself when it has this type.
   /// - Throws: `.type` when they are not numbers.
   package final func doubles() throws -> FixedVector {

@@ -87,7 +87,7 @@ enum LossRule {
     }
     if givesNull {
       return bytes.isEmpty || spells("na") || spells("n/a") || spells("null") || spells("nan") || spells("none")
-        || spells("nat") ? nil : .lostValue
+        || spells("nat") || spells("-nan") || spells("+nan") ? nil : .lostValue
     }
     guard type.isFloating else {
       return spells("true") || spells("false") || Loss.isPlainNumber(bytes) ? nil : .cutString
