@@ -20,6 +20,7 @@ extension BatchOperation {
       }
     }
     guard function.parameters.accept(arguments.cells, arguments.count) else { return nil }
+    scope.frame.state.pointee.callSpan = span
     let call = Call(arguments.cells, count: arguments.count, state: scope.frame.state, function: function)
     if function.declaration.running != nil, !function.isAggregate {
       let indices = values.indices.filter { values[$0].lists != nil }
@@ -70,7 +71,8 @@ extension BatchOperation {
     let isLedByList = values[0].lists != nil
     switch kind {
     case .elementwise: return values.indices
-    case .remainder: return hasLists || !values.contains { $0.scalarTag == Cell.doubleTag } ? values.indices : nil
+    case .formerRemainder:
+      return hasLists || !values.contains { $0.scalarTag == Cell.doubleTag } ? values.indices : nil
     case .choice: return isLedByList || !hasLists && values[1].scalarTag == values[2].scalarTag ? values.indices : nil
     case .index, .other: return nil
     case .call(let function):

@@ -8,8 +8,8 @@ import WeirTables
 final class BatchOperation {
   enum Kind {
     case elementwise
-    /// `%`, which rounds floating-point scalars otherwise than vectors.
-    case remainder
+    /// `FormerModuloNode`, which rounds floating-point scalars otherwise than vectors.
+    case formerRemainder
     /// `iif` and `?:`.
     case choice
     case index
@@ -22,6 +22,7 @@ final class BatchOperation {
   let operands: [Node]
   /// Has the operands as its columns. It has no state, so all threads evaluate it.
   private let node: Node
+  var span: SourceSpan { node.span }
 
   /// Nil for a node that may have side effects, or needs more than the values of its operands.
   init?(_ original: Node, _ frame: Frame) throws {
@@ -43,8 +44,9 @@ final class BatchOperation {
       return (.other, [node.first, node.last], { RangeNode(first: $0[0], last: $0[1], span: span) })
     case let node as VectorNode: return (.other, filled(node.elements), { VectorNode($0, span: span) })
     case let node as TupleNode: return (.other, filled(node.elements), { TupleNode($0, span: span) })
-    case let node as BinaryNode where node.operation == .modulo:
-      return (.remainder, [node.left.node, node.right.node], { NestedModuloNode(.modulo, $0[0], $0[1], span: span) })
+    case let node as FormerModuloNode:
+      let operands: [Node] = [node.left.node, node.right.node]
+      return (.formerRemainder, operands, { FormerModuloNode(.modulo, $0[0], $0[1], span: span) })
     case is BinaryNode, is KernelOperatorNode, is LogicalNode, is NegateNode, is NotNode, is ComparisonChainNode,
       is BetweenNode:
       return try node.asOperation(frame).map { (.elementwise, $0.operands, $0.make) }
@@ -109,7 +111,20 @@ final class BatchOperation {
         return false
       }
     }
-    return true
+    return try !isWidened(result, values, frame)
+  }
+
+  /// Whether an overflow has widened the decimals of all calls, which single calls do only for their own results.
+  private func isWidened(_ result: BatchValue, _ values: [BatchValue], _ frame: Frame) throws -> Bool {
+    guard case .elementwise = kind, let tag = result.scalarTag, result.cell(at: 0).elementType.isDecimal else {
+      return false
+    }
+    let nulls: ArgumentSlab = ArgumentSlab(count: values.count)
+    for index in values.indices {
+      let operand: Cell = values[index].cell(at: 0)
+      nulls[index] = .null(operand.elementType, scale: operand.scale)
+    }
+    return try evaluate(over: nulls, frame).columnTag != tag
   }
 
   // MARK: Single calls

@@ -28,21 +28,10 @@ extension BinaryOperation {
     let isSingle: Bool = max(left.tag, right.tag) == Cell.floatTag && self != .ratio && self != .power
     let first: RawCell = left.asDouble(isSingle: isSingle)
     let second: RawCell = right.asDouble(isSingle: isSingle)
-    let result: RawCell
-    if self == .modulo {
-      result = .double(Self.exactRemainder(first.double, second.double))
-    } else {
-      // The fast path of two doubles has declined already.
-      guard left.tag == Cell.floatTag || right.tag == Cell.floatTag else { return .declined }
-      result = apply(scalars: first, second)
-    }
+    // The fast path of two doubles has declined already.
+    guard left.tag == Cell.floatTag || right.tag == Cell.floatTag else { return .declined }
+    let result: RawCell = apply(scalars: first, second)
     return isSingle && result.tag == Cell.doubleTag ? .float(rounding: result.double) : result
-  }
-
-  private static func exactRemainder(_ left: Double, _ right: Double) -> Double {
-    guard left != .null, right != .null, right != 0 else { return .null }
-    let remainder: Double = left.truncatingRemainder(dividingBy: right)
-    return remainder != 0 && (remainder < 0) != (right < 0) ? remainder + right : remainder
   }
 
   private func apply(times left: RawCell, _ first: ElementType, _ right: RawCell, _ second: ElementType) -> RawCell {

@@ -157,24 +157,44 @@ enum ModuloOperation: ScalarOperation {
   @inline(__always)
   static func doubles(_ left: Double, _ right: Double) -> RawCell {
     if isNull(left, right) || right == 0 { return .double(nullDouble) }
-    if abs(left) < 0x1p53 {
-      // The product may be rounded beyond the dividend, as in 1.7 % 0.1.
-      let rest = left - (left / right).rounded(.down) * right
-      return .double(rest != 0 && (rest < 0) != (right < 0) ? 0 : rest)
-    }
-    // From here on the product above would lose whole units.
-    let remainder = left.truncatingRemainder(dividingBy: right)
+    let remainder: Double = truncatedRemainder(left, right)
     return .double(remainder != 0 && (remainder < 0) != (right < 0) ? remainder + right : remainder)
+  }
+
+  /// The result of C's `fmod`, which takes a step for each bit of the quotient. The rounded quotient is the true one or
+  /// one more, and for both a fused multiply-add is exact.
+  @inline(__always)
+  private static func truncatedRemainder(_ left: Double, _ right: Double) -> Double {
+    let (dividend, divisor): (Double, Double) = (left.magnitude, right.magnitude)
+    let quotient: Double = dividend / divisor
+    guard _fastPath(quotient < 0x1p52 && divisor.isFinite) else { return left.truncatingRemainder(dividingBy: right) }
+    let rest: Double = dividend.addingProduct(-Double(Int64(quotient)), divisor)
+    return Double(signOf: left, magnitudeOf: rest < 0 ? rest + divisor : rest)
   }
 }
 
-/// `-x`.
+/// `%` under `LegacyRules.roundsScalarRemainders`.
+enum FormerModuloOperation: ScalarOperation {
+  static func ints(_ left: Int32, _ right: Int32) -> RawCell { ModuloOperation.ints(left, right) }
+  static func longs(_ left: Int64, _ right: Int64) -> RawCell { ModuloOperation.longs(left, right) }
+  static func doubles(_ left: Double, _ right: Double) -> RawCell {
+    guard !isNull(left, right), right != 0, abs(left) < 0x1p53 else { return ModuloOperation.doubles(left, right) }
+    // The product may be rounded beyond the dividend, as in 1.7 % 0.1.
+    let rest = left - (left / right).rounded(.down) * right
+    return .double(rest != 0 && (rest < 0) != (right < 0) ? 0 : rest)
+  }
+}
+
+/// `-x`, which is `0 - x` as for vectors, so that it makes no negative zero.
 enum NegateOperation {
+  /// The double with the other sign, also for 0.
   @inline(__always) static func double(_ value: Double) -> RawCell { .double(value.isSentinel ? value : -value) }
 
-  static func apply(_ value: RawCell) -> RawCell {
+  /// - Parameter negatesZero: see `LegacyRules.negatesScalarZero`.
+  static func apply(_ value: RawCell, negatesZero: Bool) -> RawCell {
     guard value.isFloating else { return ScalarDispatch<SubtractOperation>.apply(.int(0), value) }
-    return RawCell(tag: value.tag, bits: double(value.double).bits)
+    let result: RawCell = negatesZero ? double(value.double) : SubtractOperation.doubles(0, value.double)
+    return RawCell(tag: value.tag, bits: result.bits)
   }
 }
 
@@ -261,9 +281,7 @@ extension BinaryOperation {
     case .multiply: arithmetic(MultiplyOperation.self, left, right)
     case .divide: arithmetic(DivideOperation.self, left, right)
     case .ratio: arithmetic(RatioOperation.self, left, right)
-    // The kernel's remainder of doubles is exact, and differs from that of `ModuloOperation` for huge quotients.
-    case .modulo where left.tag != Cell.doubleTag && right.tag != Cell.doubleTag:
-      arithmetic(ModuloOperation.self, left, right)
+    case .modulo: arithmetic(ModuloOperation.self, left, right)
     case .less: comparison(LessOperation.self, left, right)
     case .lessOrEqual: comparison(LessOrEqualOperation.self, left, right)
     case .equal: comparison(EqualOperation.self, left, right)
