@@ -6,8 +6,8 @@ import WeirTables
 /// that makes the groups, and around it one with the window functions.
 ///
 ///     select sum(v) as total, rank() over (order by max(v)) as r from t group by k having total > 9
-///     select total, rank() over (order by _group1) as r
-///       from (select sum(v) as total, max(v) as _group1 from t group by k having total > 9)
+///     select _groupKey2 as k, total, rank() over (order by _group1) as r
+///       from (select sum(v) as total, max(v) as _group1, k as _groupKey2 from t group by k having total > 9)
 ///
 /// The columns of the source are not known yet. The inner query therefore gets each item that its clauses may mean,
 /// and resolves their names as any other query does.
@@ -68,8 +68,10 @@ struct GroupedWindows {
     inner.grouping = query.grouping
     inner.grouping[0].keys = try query.grouping[0].keys.map { try innerKey($0) }
     var outer: SelectStatement = query
-    outer.items = try outerItems()
-    outer.order = try outerOrder(outer.items)
+    let shown: [SelectItem] = try outerItems()
+    let keys: [SelectItem] = addedKeys()
+    outer.items = keys + shown
+    outer.order = try outerOrder(shown, after: keys)
     var alias: Identifier?
     if hasOuterSubquery || items.isEmpty {
       // A subquery may name a key, also after the name of its table.
@@ -132,23 +134,87 @@ struct GroupedWindows {
     }
   }
 
+  /// The keys that `group by` puts before the items, because no item is such a key. TDengine's dialect adds none.
+  /// Neither does `distinct`, which they would keep from removing any row.
+  private mutating func addedKeys() -> [SelectItem] {
+    guard !query.isDistinct, !query.items.contains(where: \.isStar), !readsTimeSeries,
+      !lowerer.session.rules(at: query.span).omitsKeysBesideWindows
+    else { return [] }
+    // The columns of keys often have the names of functions, as in `bar(time, 60)`.
+    let keyNaming: ColumnNaming = ColumnNaming(text: naming.text, isColumn: { _ in true })
+    var added: [SelectItem] = []
+    for written in query.grouping[0].keys where written.expression.integerLiteral == nil {
+      let key: SelectItem = bareCall(written, isKey: true) ?? written
+      let name: String = key.aliases.first?.text ?? keyNaming.name(key.expression)
+      guard !query.items.contains(where: { shows(key, named: name, $0) }) else { continue }
+      let value: Expression = column(key.expression, named: SelectItem.addedKeyPrefix + String(items.count))
+      added.append(SelectItem(expression: value, aliases: [Identifier(name, span: key.span)], span: key.span))
+    }
+    return added
+  }
+
+  /// Whether the query is one of TDengine's dialect. The tables of its `with` are ordinary, and not yet in the scope.
+  private var readsTimeSeries: Bool {
+    guard let source = query.source, lowerer.isTimeSeries(source, scope) else { return false }
+    var from: SelectStatement = SelectStatement()
+    from.source = source
+    var collector: NameCollector = NameCollector()
+    collector.visit(from)
+    return !query.commonTables.contains { collector.names.contains($0.name.text) }
+  }
+
+  /// Whether an item is a key: by the key's name, by its own alias, or by the same expression.
+  private func shows(_ key: SelectItem, named name: String, _ item: SelectItem) -> Bool {
+    guard !Self.hasWindow(item.expression) else { return false }
+    if item.expression.plainName == name { return true }
+    if let word = key.expression.plainName, item.aliases.first?.text == word,
+      !Self.words(in: [item.expression]).contains(word.lowercased()),
+      WrittenCall(item.expression).flatMap(builtin)?.isAggregate != true
+    {
+      return true
+    }
+    if case .member(let first, _) = key.expression.kind, case .member(let second, _) = item.expression.kind,
+      first.plainName != second.plainName
+    {
+      return false
+    }
+    return Self.looseKey(of: (bareCall(item) ?? item).expression) == Self.looseKey(of: key.expression)
+  }
+
+  /// The identity of an expression, whichever case and qualifier its columns have.
+  private static func looseKey(of expression: Expression) -> ExpressionKey {
+    ExpressionKey(expression) { part, _ in
+      switch part.kind {
+      case .name(let name): .word(name.text.lowercased())
+      case .quotedColumn(let name): .word(name.lowercased())
+      case .member(let table, let member) where table.plainName != nil: member.columnName.map { .word($0.lowercased()) }
+      default: nil
+      }
+    }
+  }
+
   /// `last price` is a call, unless `last` is a column of the keys.
-  private func bareCall(_ item: SelectItem) -> SelectItem? {
+  private func bareCall(_ item: SelectItem, isKey: Bool = false) -> SelectItem? {
     guard item.isBareAlias, let word = item.expression.plainName, lowerer.function(named: word) != nil,
-      !keyWords.contains(word.lowercased()), let alias = item.aliases.first
+      isKey || !keyWords.contains(word.lowercased()), let alias = item.aliases.first
     else { return nil }
     let operand: Expression = Expression(.name(Name(alias.text)), span: alias.span)
     let call: Expression = Expression(.prefix(function: item.expression, operand), span: item.span)
     return SelectItem(expression: call, span: item.span)
   }
 
-  private mutating func outerOrder(_ shown: [SelectItem]) throws -> [OrderItem] {
-    let results: [String] = shown.flatMap(\.aliases).map(\.text)
+  private mutating func outerOrder(_ shown: [SelectItem], after keys: [SelectItem]) throws -> [OrderItem] {
+    let results: [String] = (keys + shown).flatMap(\.aliases).map(\.text)
+    // Positions count the written items, unless one exceeds them.
+    let countsItems: Bool = query.order.allSatisfy { (1...shown.count).contains($0.expression.integerLiteral ?? 1) }
     let written: [ExpressionKey] = query.items.map { ExpressionKey(written: $0.expression) }
     resultNames = Set(results.map { $0.lowercased() }).subtracting(keyWords)
     return try query.order.map { (item: OrderItem) -> OrderItem in
-      if item.expression.isLiteral || item.expression.plainName.map(results.contains) == true { return item }
       var key: OrderItem = item
+      if countsItems, let position = item.expression.integerLiteral {
+        key.expression = .integer(Int32(keys.count + position), at: item.expression.span)
+      }
+      if item.expression.isLiteral || item.expression.plainName.map(results.contains) == true { return key }
       // `distinct` sorts only by its items, so a key that repeats one has to read the same columns.
       let index: Int? = written.firstIndex(of: ExpressionKey(written: item.expression))
       key.expression = try index.map { shown[$0].expression } ?? overGroups(item.expression)

@@ -43,16 +43,26 @@ extension SelectStatement {
   /// The number of columns that the items of a `group by` make; nil without that clause, and beside `*`.
   var groupedItemCount: Int? {
     let query: SelectStatement = sortedMembers ?? self
-    guard query.grouping.contains(where: { $0.kind == .group }), !query.grouping.contains(where: { $0.kind == .pivot }),
-      !query.items.contains(where: \.isStar)
+    guard query.grouping.contains(where: { $0.kind == .group }) || query.items.first?.isAddedKey == true,
+      !query.grouping.contains(where: { $0.kind == .pivot }), !query.items.contains(where: \.isStar)
     else { return nil }
-    return query.items.reduce(0) { $0 + ($1.aliases.count > 1 ? $1.aliases.count { !$0.text.isEmpty } : 1) }
+    return query.items.drop(while: \.isAddedKey).reduce(0) {
+      $0 + ($1.aliases.count > 1 ? $1.aliases.count { !$0.text.isEmpty } : 1)
+    }
   }
 
   package var hasOneItemOfGroups: Bool { groupedItemCount == 1 }
 }
 
 extension SelectItem {
+  /// The start of the name under which `GroupedWindows` passes a key to its outer query.
+  static let addedKeyPrefix: String = "_groupKey"
+
+  /// Whether it is a key that `GroupedWindows` has put before the written items.
+  var isAddedKey: Bool {
+    if case .quotedColumn(let name) = expression.kind { name.hasPrefix(Self.addedKeyPrefix) } else { false }
+  }
+
   /// Whether it is `*` or `t.*`.
   var isStar: Bool { if case .starOf = expression.kind { true } else { expression.isStar } }
 }
