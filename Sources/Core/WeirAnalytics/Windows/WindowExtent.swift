@@ -58,4 +58,7 @@ package struct WindowExtent {
 extension WindowExtent {
   /// The same windows with a result for every row, also when all values are null.
   package var fromFirstRow: WindowExtent { WindowExtent(kind: kind, firstRow: 0, least: 0, threads: threads) }
+
+  /// The same windows, with a result also for those without values.
+  package var includingEmpty: WindowExtent { WindowExtent(kind: kind, firstRow: firstRow, least: 0, threads: threads) }
 }

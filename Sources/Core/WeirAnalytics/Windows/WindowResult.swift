@@ -199,11 +199,11 @@ struct ExtremeRow<Order: ExtremeOrder>: WindowResult {
   }
 }
 
-/// The place of the greatest or least value in its window.
+/// The place of the greatest or least value in its window; -1 for a window without values.
 struct ExtremePlaceResult<Element: VectorElement & Comparable, Order: ExtremeOrder>: WindowResult {
   @inline(__always)
   func value(_ summary: Extreme<Element, Order>, _ origin: Element, _ start: Int) -> Int32 {
-    Int32(truncatingIfNeeded: summary.index &- start)
+    summary.count == 0 ? -1 : Int32(truncatingIfNeeded: summary.index &- start)
   }
 }
 

@@ -60,10 +60,10 @@ extension StandardCatalog {
   static let movingPlaces: [Builtin] = [
     .moving("mmax", WindowExtremes.maximum),
     .moving("mmin", WindowExtremes.minimum),
-    .moving("mimax", WindowExtremes.maximumIndex),
-    .moving("mimin", WindowExtremes.minimumIndex),
-    .moving("mimaxLast", WindowExtremes.lastMaximumIndex),
-    .moving("miminLast", WindowExtremes.lastMinimumIndex),
+    position("mimax", WindowExtremes.maximumIndex),
+    position("mimin", WindowExtremes.minimumIndex),
+    position("mimaxLast", WindowExtremes.lastMaximumIndex),
+    position("miminLast", WindowExtremes.lastMinimumIndex),
     windowEnd("mfirst", WindowPlaces.first),
     windowEnd("mlast", WindowPlaces.last),
     .moving("mfirstNot(X, window, [k], [minPeriods=1])", minPeriods: 3, isNumeric: false) { call in
@@ -82,6 +82,17 @@ extension StandardCatalog {
     .moving("mLowRange", WindowScan.reach(ofLess: false).function { try StreakCounting.range($0, $1, ofLess: false) }),
   ]
 
+  /// A window without values has the position -1, as for `imax`, unless `minPeriods` asks for values.
+  private static func position(_ name: String, _ function: WindowFunction) -> Builtin {
+    .moving(
+      "\(name)(X, window, [minPeriods])", minPeriods: 2,
+      extent: { call, extent in
+        try WindowArguments.minimum(call, 2) != nil || call.rules.hasNullWindowPositions
+          ? extent : extent.includingEmpty
+      }
+    ) { _ in function }
+  }
+
   private static func windowEnd(_ name: String, _ function: WindowFunction) -> Builtin {
     .moving("\(name)(X, window, [minPeriods])", minPeriods: 2) { call in
       // A window without any value has null at both ends, so a minimum of 1 needs no count.
@@ -94,6 +105,9 @@ extension StandardCatalog {
   /// A value that is passed over, as a vector of one; nil for nothing but nulls.
   static func excludedValue(_ call: borrowing Call, _ index: Int) throws -> Vector? {
     guard call.has(index), !call[index].isNull else { return nil }
+    guard call[index].isScalar || call[0].vector?.storage.isNested == true else {
+      throw call.expected(index, "a scalar")
+    }
     return try Vector.repeating(call[index], count: 1)
   }
 }

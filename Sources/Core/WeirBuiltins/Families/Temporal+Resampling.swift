@@ -44,11 +44,22 @@ extension StandardCatalog {
       else {
         throw call.expected(0, "a series or matrix with temporal labels")
       }
+      if call[1].vector == nil,
+        let days = try naming(call.name, { try Resampling.firstRows(call, labels, (first, last)) })
+      {
+        return .matrix(try Resampling.rows(of: matrix, days.rows, labels: days.labels))
+      }
       let moments = try naming(call.name) {
         if let moments = call[1].vector, moments.type.isTemporal { return try moments.cast(to: labels.type) }
         return try Resampling.sequence(call, labels.type, first, last, .from(1), endsInside: true)
       }
-      return .matrix(try Resampling.rows(of: matrix, labels, at: moments))
+      let rows: [Int] = try Resampling.rows(labels, at: moments)
+      if !rows.contains(where: { $0 >= 0 }) {
+        try call.warn(
+          .missedLabels, "no label of `X` equals a time of the rule, so `asFreq` returns no values",
+          hint: "`resample(X, rule, first)` takes the first value of each period")
+      }
+      return .matrix(try Resampling.rows(of: matrix, rows, labels: moments))
     },
     Builtin("resample(X, rule, func, [closed], [label], [origin='start_day'])") { call in
       guard let matrix = call[0].matrix, let labels = matrix.rowLabels, labels.type.isTemporal else {

@@ -77,8 +77,34 @@ extension Resampling {
     let type = labels.type
     let windows = try CalendarWindows(call, places, grid, step, from: try day(first, type))
     let number = { (value: Int64) throws -> Int in try windows.number(of: try day(value, type)) }
-    let moments = try Vector.empty(.date)
-    for window in 0...(try number(last)) { try moments.append(.integer(Int64(try windows.label(window)), .date)) }
-    return Windows(labels: try moments.cast(to: type), ends: try ends(labels, moments.count, number))
+    let days: Vector = try windows.labels(through: try day(last, type))
+    return Windows(
+      labels: samplesTradingDays(grid, call) ? days : try days.cast(to: type),
+      ends: try ends(labels, days.count, number))
+  }
+
+  /// Whether the rule is a trading calendar, whose results have a row for each DATE.
+  private static func samplesTradingDays(_ grid: CalendarGrid, _ call: borrowing Call) -> Bool {
+    if case .tradingDay = grid { !call.rules.samplesTradingDaysAtMidnight } else { false }
+  }
+
+  /// For `asFreq` with a trading calendar: the days, and the earliest row in the window of each, or -1. Nil for other
+  /// rules.
+  /// - Parameter bounds: the earliest and the latest label.
+  static func firstRows(
+    _ call: borrowing Call, _ labels: Vector, _ bounds: (first: Int64, last: Int64)
+  ) throws -> (labels: Vector, rows: [Int])? {
+    let rule: SamplingRule = try SamplingRule(try call.string(1))
+    guard case .calendar(let grid) = rule.step, samplesTradingDays(grid, call) else { return nil }
+    let windows = try CalendarWindows(call, .from(1), grid, rule.count, from: try day(bounds.first, labels.type))
+    let days: Vector = try windows.labels(through: try day(bounds.last, labels.type))
+    var rows: [Int] = Array(repeating: -1, count: days.count)
+    for row in 0..<labels.count where !labels.isNull(at: row) {
+      try Interruption.check(atRow: row)
+      let time: Int64 = labels.cell(at: row).rawInteger
+      let window: Int = try windows.number(of: try day(time, labels.type))
+      if rows[window] < 0 || time < labels.cell(at: rows[window]).rawInteger { rows[window] = row }
+    }
+    return (days, rows)
   }
 }

@@ -88,6 +88,13 @@ package enum Resampling {
     }
 
     func label(_ window: Int) throws -> Int { try grid.knownDay(start + window * step + labelOffset) }
+
+    /// The labels of all windows up to that of a day, as DATE.
+    func labels(through day: Int) throws -> Vector {
+      let days: Vector = try Vector.empty(.date)
+      for window in 0...(try number(of: day)) { try days.append(.integer(Int64(try label(window)), .date)) }
+      return days
+    }
   }
 
   /// Windows of one length, each shown by its start or its end.
@@ -191,11 +198,15 @@ package enum Resampling {
     return result
   }
 
-  /// The rows whose labels are `moments`; null where there is none.
-  static func rows(of matrix: MatrixObject, _ labels: Vector, at moments: Vector) throws -> MatrixObject {
+  /// The rows whose labels are `moments`; -1 where there is none.
+  static func rows(_ labels: Vector, at moments: Vector) throws -> [Int] {
     var places: [Int64: Int] = [:]
     for row in 0..<labels.count { places[labels.cell(at: row).rawInteger] = row }
-    let rows = try (0..<moments.count).mapRows { places[moments.cell(at: $0).rawInteger] ?? -1 }
+    return try (0..<moments.count).mapRows { places[moments.cell(at: $0).rawInteger] ?? -1 }
+  }
+
+  /// Some rows of a matrix under new labels; null for -1.
+  static func rows(of matrix: MatrixObject, _ rows: [Int], labels moments: Vector) throws -> MatrixObject {
     let values = try matrix.values.emptyLike(capacity: rows.count * matrix.columns)
     for column in 0..<matrix.columns { try values.append(contentsOf: try matrix.column(column).gather(rows)) }
     let result = try MatrixObject(
