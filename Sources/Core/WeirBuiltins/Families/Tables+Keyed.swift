@@ -52,7 +52,7 @@ extension StandardCatalog {
     if let stored = call[0].databaseTable {
       let keys = call.has(3) && !call[3].isVoid ? try call.strings(3) : []
       let sortColumns = call.has(4) && !call[4].isVoid ? try call.strings(4) : []
-      let rows = try call.table(1).snapshot.columns
+      let rows = try newColumns(call, for: stored)
       return try stored.upsert(
         rows, keyColumns: keys, ignoresNull: try call.bool(2, default: false), sortColumns: sortColumns, by: call.name)
     }
@@ -61,7 +61,19 @@ extension StandardCatalog {
     try TableRules.check(.upsert(call.name), table)
     guard table.kind.overwrites else { throw call.invalid(0, "must be a keyed or indexed table") }
     return try table.upsert(
-      try call.table(1).snapshot.columns, ignoresNull: try call.bool(2, default: false), operation: .upsert(call.name))
+      try newColumns(call, for: table), ignoresNull: try call.bool(2, default: false), operation: .upsert(call.name))
+  }
+
+  /// The columns of `newData`, which has one of the forms that `append!` takes.
+  private static func newColumns(_ call: borrowing Call, for target: any RowTarget) throws -> [Vector] {
+    guard let values = try call[1].tuple ?? call[1].dictionary.map(target.values(ofEntries:)) else {
+      return try call.table(1).snapshot.columns
+    }
+    let columns: [Vector] = try target.columns(of: values)
+    guard columns.allSatisfy({ $0.count == columns[0].count }) else {
+      throw KernelError.shape("All elements of the input tuple must have the same length. RefId:S05007")
+    }
+    return columns
   }
 
   private static func sliceByKey(_ call: borrowing Call) throws -> Cell {

@@ -74,7 +74,7 @@ extension RowTarget {
   package func appendColumns(of values: AnyVector) throws -> Int { try append(try columns(of: values)) }
 
   /// The values as columns. Releases the table's columns, so that they can be written in place.
-  private func columns(of values: AnyVector) throws -> [Vector] {
+  package func columns(of values: AnyVector) throws -> [Vector] {
     let shape = try columnShape()
     // Which error it is the table knows that gets the rows.
     guard values.count <= shape.columns.count, acceptsRows(of: values.count, shape) || kind.isStream else {
@@ -123,6 +123,11 @@ extension RowTarget {
   /// Appends rows from a dictionary of column names to scalars or vectors; a column without an entry gets nulls.
   @discardableResult
   package func appendEntries(_ dictionary: DictionaryObject) throws -> Int {
+    try appendValues(try values(ofEntries: dictionary))
+  }
+
+  /// The values of a dictionary in the order of the columns that its keys name; null for the other columns.
+  package func values(ofEntries dictionary: DictionaryObject) throws -> AnyVector {
     let snapshot = try columnShape()
     let values = AnyVector(capacity: snapshot.names.count)
     let names = Set(snapshot.names)
@@ -131,7 +136,7 @@ extension RowTarget {
       guard names.contains(name) else { throw KernelError(.name, "The column <\(name)> does not exist.") }
     }
     for name in snapshot.names { values.push(try dictionary.value(.string(name)) ?? .void) }
-    return try appendValues(values)
+    return values
   }
 }
 
