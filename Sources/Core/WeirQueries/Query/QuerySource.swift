@@ -79,7 +79,10 @@ package indirect enum QuerySource {
     if let rows = try frame.readableRows(of: value) { return SourceRows(rows, name: name) }
     guard let table = value.table else { throw noTable(value, at: span) }
     try table.prepare(for: frame.session)
-    return SourceRows(try frame.snapshot(of: table), of: table, name: name)
+    let snapshot: TableSnapshot = try frame.snapshot(of: table)
+    var rows: SourceRows = SourceRows(snapshot, of: table, name: name)
+    rows.addAliases(of: snapshot)
+    return rows
   }
 
   /// The table whose rows come first in a join.

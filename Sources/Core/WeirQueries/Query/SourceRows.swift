@@ -181,6 +181,17 @@ package struct SourceRows {
     if table.kind.overwrites { keyed = KeyedRows(table: table, snapshot: snapshot) }
   }
 
+  /// Adds a hidden column for each of the `aliases` of the snapshot that these rows are.
+  mutating func addAliases(of snapshot: TableSnapshot) {
+    guard !snapshot.aliases.isEmpty else { return }
+    for (alias, column) in snapshot.aliases {
+      guard index(of: alias) == nil, let place = snapshot.columnIndex(column) else { continue }
+      hidden.insert(names.count)
+      names.append(alias)
+      columns.append(columns[place])
+    }
+  }
+
   /// Makes the visible columns known under `name`, too.
   mutating func qualify(_ name: String) {
     self.name = name

@@ -89,9 +89,10 @@ package struct TableSnapshot: Sendable {
     ColumnFinder.scan(names, for: name)
   }
 
-  /// The index of a column that has to exist; see `ColumnFinder.matrixColumn`.
+  /// The index of a column that has to exist; see `ColumnFinder.matrixColumn` and `aliases`.
   package func existingColumnIndex(_ name: String) -> Int? {
     columnIndex(name) ?? ColumnFinder.matrixColumn(name, among: names)
+      ?? ColumnFinder.scan(aliases.map(\.name), for: name).flatMap { columnIndex(aliases[$0].column) }
   }
 
   /// The names with `C0` in place of `col0`, where that is the column's own name.
@@ -127,6 +128,7 @@ private final class RareTraits: Sendable {
     var intake = RowIntake()
     var cachePurge: CachePurge?
     var isTimeSeries = false
+    var aliases: [(name: String, column: String)] = []
   }
 
   let values: Values
@@ -172,6 +174,12 @@ extension TableSnapshot {
     set { if newValue !== cachePurge { changeTraits { $0.cachePurge = newValue } } }
   }
   package var dropsRows: Bool { cachePurge != nil }
+
+  /// Further names by which columns can be read. The name of a column comes first.
+  package var aliases: [(name: String, column: String)] {
+    get { rareTraits?.values.aliases ?? [] }
+    set { changeTraits { $0.aliases = newValue } }
+  }
 
   /// Rows of time-series tables: a null text is shown as null, an empty one as a text, and a CHAR as a number.
   package var isTimeSeries: Bool {

@@ -27,6 +27,8 @@ final class EngineOutput {
   private var fillsColumns = false
   private var gate: OutputGate?
   var isTimed: Bool { timing != .none }
+  /// Further names of the columns in the table that a function gets; see `TableSnapshot.aliases`.
+  var aliases: [(name: String, column: String)] = []
 
   /// For an engine that computes nothing.
   init() {
@@ -191,7 +193,13 @@ final class EngineOutput {
       }
     case .function(let handler, let session, let asTable, let names):
       let slab = ArgumentSlab(count: 1)
-      slab[0] = asTable ? .table(try Table(names: names, columns: columns)) : .vector(AnyVector(vectors: columns))
+      if asTable {
+        var rows: TableSnapshot = try TableSnapshot(names: names, columns: columns)
+        if !aliases.isEmpty { rows.aliases = aliases }
+        slab[0] = .table(Table(rows))
+      } else {
+        slab[0] = .vector(AnyVector(vectors: columns))
+      }
       _ = try session.callFromOutside(handler, slab.cells, count: 1)
     }
   }

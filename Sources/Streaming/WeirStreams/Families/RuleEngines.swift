@@ -17,6 +17,9 @@ extension StreamCatalog {
       let names = try call.target(call.index(of: "outputTable")).columnShape().names
       let callback = call.isGiven("callback") ? try call.function(call.index(of: "callback")) : nil
       let output = try callback.map { try call.output(to: $0, asTable: true, names: names) }
+      output?.aliases = zip(try call.columns("outputColumns", of: shape), names).compactMap {
+        shape.names[$0] == $1 ? nil : (shape.names[$0], $1)
+      }
       return try call.makeEngine(.rule, [shape]) { call in
         try RuleCore(
           try call.ruleSets(), policy, of: shape, outputColumns: try call.columns("outputColumns", of: shape),
