@@ -186,3 +186,12 @@ def test_partition_functions_of_format_5_keep_the_kernels_of_the_next_release(ru
 def test_a_text_that_had_another_meaning_warns(text, warns):
     done = weir("-c", TABLES + text)
     assert (done.returncode, "[changed-meaning]" in done.stderr) == (0, warns), done.stderr
+
+
+def test_a_module_is_found_in_the_layout_of_the_vendors_repository(tmp_path):
+    for path, value in [("ta/src/ta.dos", 1), ("ops/src/ops.dos", 2), ("ops.dos", 3)]:
+        file = tmp_path / "own/clone" / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(f"module {file.stem}\ndef value() {{ return {value} }}\n")
+    script = "use ta; use ops; print([ta::value(), ops::value()])"
+    assert weir("--module-dir", tmp_path / "own/clone", "-c", script).stdout == "[1,3]\n"

@@ -178,7 +178,7 @@ package final class ModuleLibrary {
     if let text = texts[name] { return session.addSource(text, name: name) }
     let file = path.joined(separator: "/") + ModuleLibrary.textEnding
     do {
-      for candidate in directories.map({ FilePath.join($0, file) }) {
+      for candidate in candidates(path, [ModuleLibrary.textEnding]) {
         if let text = try analysis?.textOfFile(candidate) { return session.addSource(text, name: candidate) }
         if try analysis == nil || session.moduleDisk.exists(candidate) { break }
       }
@@ -200,14 +200,14 @@ package final class ModuleLibrary {
     let missing = path.count == 1 ? "neither a module nor a database" : "no module"
     throw ScriptError(
       .name,
-      "there is \(missing) `\(name)`: no file `\(file)` in \(directories.map { "`\($0)`" }.joined(separator: ", "))"
-        + (ModuleLibrary.vendorModules.contains(name) ? ModuleLibrary.vendorAdvice : ""),
-      at: span)
+      "there is \(missing) `\(name)`: no file `\(file)` in \(directories.map { "`\($0)`" }.joined(separator: ", "))",
+      at: span, hint: ModuleLibrary.vendorModules.contains(name) ? ModuleLibrary.vendorAdvice : nil)
   }
 
   /// Modules of DolphinDB that scripts use without having a copy.
   private static let vendorModules = ["ops", "ta", "mytt", "wq101alpha", "gtja191Alpha"]
-  private static let vendorAdvice = "; copy it there from https://github.com/dolphindb/DolphinDBModules"
+  private static let vendorAdvice =
+    "copy it there from https://github.com/dolphindb/DolphinDBModules, or name a clone of that with `--module-dir`"
 
   /// Modules that use each other would multiply their errors without a limit.
   private static let errorsMax = 100
@@ -217,9 +217,18 @@ package final class ModuleLibrary {
 
   /// The first file of a module in the search directories; in one directory the first of these endings counts.
   private func file(_ path: [String], _ endings: [String], _ disk: any Disk) throws -> String? {
-    let name = path.joined(separator: "/")
-    let candidates = directories.flatMap { directory in endings.map { FilePath.join(directory, name + $0) } }
-    return try candidates.first { try disk.exists($0) }
+    try candidates(path, endings).first { try disk.exists($0) }
+  }
+
+  /// The paths that a module's file may have. After `ta.dos` in all directories comes `ta/src/ta.dos`, the layout of
+  /// DolphinDB's repository of modules.
+  private func candidates(_ path: [String], _ endings: [String]) -> [String] {
+    var paths: [String] = []
+    for words in [path, path.prefix(1) + ["src"] + path] {
+      let name: String = words.joined(separator: "/")
+      for directory in directories { paths += endings.map { FilePath.join(directory, name + $0) } }
+    }
+    return paths
   }
 
   /// Writes a module's file as a `.dom` file beside it.
