@@ -194,6 +194,15 @@ RULES = {
     "S09009": ["@jit\ndef f() { return }", "def f() { return }"],
     "S12008": ['keyed(t, {"ts": "bloomfilter"})', 'keyed(t, {"q": "bloomfilter"})'],
     "count-distinct": ["select count(distinct s) from t", "select nunique(s), count(distinct(s)) from t"],
+    "session-variable": [
+        "k = 2; each(x -> x * k, 1 2)",
+        "k = 2; each(x -> each(def (y) { return y * k }, [x]), 1 2)",
+        "g = abs; each(x -> g(x), 1 2)",
+        "own = table(1 2 as a); each(x -> size(select * from own), 1 2)",
+        "k = 2; each(x -> exec sum(a * k) from table([x] as a), 1 2)",
+        """k = 2; a = 1; def scaled(k, v) { return each(x -> x * k, v) }; scaled(k, 1 2); each(k -> k, 1 2)
+        each(x -> exec sum(a) from table([x] as a), 1 2); each(def (x, k) { return x * k }{, k}, 1 2)""",
+    ],
     "engine-duration": [
         f'createTimeSeriesEngine("a", 2s, 2s, {ENGINE}',
         f'createSessionWindowEngine("b", 2s, {ENGINE}',

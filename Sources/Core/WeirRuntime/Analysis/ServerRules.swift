@@ -21,6 +21,8 @@ package enum CheckedText {
   case innerFunction(Identifier)
   case query(SelectStatement)
   case expression(Expression)
+  /// A variable of the session that an anonymous function reads.
+  case sessionVariable(Identifier)
 }
 
 /// The expression that has given a value to a running statement.
@@ -48,6 +50,12 @@ extension Lowerer {
     if let recorder { return recorder.checkedTexts.append(text()) }
     guard isPortable, let error = serverRefusal(of: text()) else { return }
     if !errors.contains(where: { $0.span == error.span && $0.kind == .unsupported }) { report(error) }
+  }
+
+  /// Checks a name that has been resolved to a variable of `scope`.
+  func checkCapture(of name: String, _ scope: Scope, at span: SourceSpan) {
+    guard isPortable || recorder != nil, !isProbing, span != .none, scope.capturesFromSession(name) else { return }
+    checkLimits(of: .sessionVariable(Identifier(name, span: span)))
   }
 
   @inline(never)

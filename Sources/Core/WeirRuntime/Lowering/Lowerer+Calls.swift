@@ -140,6 +140,7 @@ extension Lowerer {
       name.isQualified ? qualifiedFunction(name, at: callee.span) : functionNode(name.text, scope, at: callee.span)
     if !name.isFunction, !name.isQualified, let variable = variable(name.text, scope, at: callee.span) {
       let fallback = (known as? ConstantNode)?.value.function
+      if known == nil { checkCapture(of: name.text, scope, at: callee.span) }
       return DynamicCallNode(variable, argumentNodes(arguments, scope), fallback: fallback, span: span)
     }
     if !name.isFunction, !name.isQualified, let own = ownCall(name.text, arguments, scope, at: span) { return own }

@@ -13,7 +13,10 @@ extension Lowerer {
       if let function = functionNode(name.text, scope, at: span) { return function }
       return unknownFunction(name.text, scope, at: span)
     }
-    if let node = columnOrVariable(name.text, scope, at: span) { return node }
+    if let node = columnOrVariable(name.text, scope, at: span) {
+      if node is LocalNode { checkCapture(of: name.text, scope, at: span) }
+      return node
+    }
     let isShared = { self.sharedNames.contains(name.text) || self.session.shared.value(name.text) != nil }
     if scope.columns?.outer != nil, !isShared(),
       let column = outerColumn(scope, at: span, { $0.names.firstIndex(of: name.text) })

@@ -43,6 +43,8 @@ package final class Scope {
   package var isSealed = false
   /// The parameters and variables, while a text is analysed.
   var symbols: [String: ScriptSymbol] = [:]
+  /// Whether the function has the annotation `@jit`.
+  var hasJIT: Bool = false
 
   package init(enclosing: Scope?, isTopLevel: Bool, module: Module? = nil) {
     self.enclosing = enclosing
@@ -95,6 +97,14 @@ package final class Scope {
   }
 
   package func isCaptured(_ name: String) -> Bool { captures.contains { $0.name == name } }
+
+  /// Whether the name is a variable of the session that this function has captured, also through those around it.
+  func capturesFromSession(_ name: String) -> Bool {
+    guard let enclosing, readOnly.contains(name), let node = captures.first(where: { $0.name == name })?.node else {
+      return false
+    }
+    return node is GlobalNode || enclosing.capturesFromSession(name)
+  }
 
   /// The names that are visible here, for suggestions.
   var visibleNames: [String] { slots.keys + (enclosing?.visibleNames ?? []) }

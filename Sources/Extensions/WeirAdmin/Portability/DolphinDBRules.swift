@@ -14,6 +14,11 @@ struct DolphinDBRules: ServerRules {
       throw refusal("S06003", "a function inside another one has no name: write `\(name.text) = def (…)`", name.span)
     case .query(let query): try rules.check(query)
     case .expression(let expression): try rules.check(expression)
+    case .sessionVariable(let name):
+      throw refusal(
+        "session-variable",
+        "a lambda cannot read `\(name.text)`, a variable of the session: make it a parameter, and bind it with `{…}`",
+        name.span)
     }
   }
 
