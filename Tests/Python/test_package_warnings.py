@@ -35,6 +35,8 @@ EXAMPLES = [
     ("null-column", "unionAll(table([string(NULL)] as qty), (select qty from t where id > ?))", [0]),
     ("changed-columns", 'saveText(t, "a.csv"); saveText(table(1 2 as id), "b.csv"); loadText(?)', ["*.csv"]),
     ("skipped-files", 'mkdir("f"); saveText(t, "f/a.csv"); saveText(t, ?); select * from "f"', ["f/b.txt"]),
+    ("missed-labels", "asFreq(indexedSeries(t.ts, t.qty), ?)", ["D"]),
+    ("matrix-index", "@jit\ndef f(m, k) { r = m; r[k] = 0; return r }\nf(matrix(1 2, 3 4), ?)", [1]),
     ("time-unit", "select * from t where ts > now() - 24h and id > ?", [0]),
     ("date-unit", "delete from d.m where ts < today() - ?", [30]),
     ("hidden-variable", "city = ?; select * from t where city = city", ["a"]),

@@ -205,6 +205,9 @@ enum Mutation {
   }
 
   private static func replaced(in vector: Vector, _ call: borrowing Call) throws -> Vector {
+    if !vector.storage.isNested, !call[1].isScalar || !call[2].isScalar {
+      throw call.expected(call[1].isScalar ? 2 : 1, "a scalar")
+    }
     let both = try Vector.empty(vector.type, capacity: 2, scale: vector.scale)
     try both.append(call[1])
     try both.append(call[2])

@@ -56,14 +56,14 @@ extension StandardCatalog {
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.firstPresent.byRange(columns, ranges) : nil },
       merge: .firstPresent
     ) { call in try firstNot(call, fromEnd: false) }
-      .merging(by: .again("firstNot(X, option)", "firstNot(part)", option: "NULL")).using(by: .choosing),
+    .merging(by: .again("firstNot(X, option)", "firstNot(part)", option: "NULL")).using(by: .choosing),
     Builtin(
       "lastNot(X, [k])", axis: .aggregate,
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.lastPresent.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.lastPresent.byRange(columns, ranges) : nil },
       merge: .lastPresent
     ) { call in try firstNot(call, fromEnd: true) }
-      .merging(by: .again("lastNot(X, option)", "lastNot(part)", option: "NULL")).using(by: .choosing),
+    .merging(by: .again("lastNot(X, option)", "lastNot(part)", option: "NULL")).using(by: .choosing),
     Builtin("mode(X)", axis: .aggregate, grouped: Aggregate.mode.byGroup, windowed: Aggregate.mode.byRange) { call in
       try Aggregate.mode.whole([try call.aggregateColumn(0)], call.session.host.threads)
     },
@@ -127,9 +127,7 @@ extension StandardCatalog {
 
   private static func firstNot(_ call: borrowing Call, fromEnd: Bool) throws -> Cell {
     let column = try call.aggregateColumn(0)
-    let excluded =
-      call.has(1) && !call[1].isNull
-      ? try Vector.repeating(call[1], count: 1).converted(to: column.type, scale: column.scale) : nil
+    let excluded: Vector? = try excludedValue(call, 1)?.converted(to: column.type, scale: column.scale)
     for step in 0..<column.count {
       let row = fromEnd ? column.count - 1 - step : step
       if column.isNull(at: row) { continue }

@@ -91,7 +91,7 @@ extension StandardCatalog {
       switch (kind, name) {
       case (0, "all"): session.globals.definedNames.forEach { session.globals.remove($0) }
       case (1, "all"): try session.shared.names.forEach { try session.removeShared($0) }
-      case (2, "all"): session.functions.removeAll()
+      case (2, "all"): session.undefineFunctions()
       case (1, _): _ = try session.removeShared(name)
       case (2, _):
         guard session.functions.removeValue(forKey: name) != nil else {

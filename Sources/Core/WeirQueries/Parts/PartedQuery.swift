@@ -64,7 +64,7 @@ package struct PartedQuery {
     if rows.isSpilled {
       try rows.flush()
       result.spilled = rows
-    } else if result.columns.isEmpty, result.matrix == nil {
+    } else if result.columns.isEmpty, result.otherForm == nil {
       result.columns = try rows.takeHeld()
     }
     return result

@@ -24,7 +24,8 @@ final class PivotExecution {
 
   func run() throws -> QueryResult {
     guard clause.keys.count >= 2 else {
-      throw ScriptError(.syntax, "`pivot by` needs at least two keys: one for the rows, and one for the columns", at: clause.span)
+      throw ScriptError(
+        .syntax, "`pivot by` needs at least two keys: one for the rows, and one for the columns", at: clause.span)
     }
     guard query.statement.top == nil else {
       throw ScriptError(.syntax, "`top` cannot be combined with `pivot by`", at: clause.span)
@@ -33,7 +34,7 @@ final class PivotExecution {
     let values = try query.items().map { (name: $0.names[0], value: try self.value($0.value)) }
     if query.statement.isExec, values.count == 1, case .matrix(let matrix) = values[0].value {
       var result = QueryResult()
-      result.matrix = matrix
+      result.otherForm = EmbeddedValue(.matrix(matrix))
       return result
     }
     var result = QueryResult()

@@ -1,5 +1,6 @@
 import WeirRuntime
 import WeirSyntax
+import WeirTables
 
 // A select of constants has one row in DolphinDB, and a row for each matching row in standard SQL.
 extension QueryExecution {
@@ -10,6 +11,25 @@ extension QueryExecution {
       try items.allSatisfy({ try !$0.isRowCount && $0.column == nil && $0.value.bound(self).ownColumns.isEmpty })
     else { return false }
     return statement.source == nil || items.allSatisfy { binder.aggregates(in: [$0.value.expression]).isEmpty }
+  }
+
+  /// The tuple that a script gets for items whose lengths fit no table; nil for other items, and where rows are needed.
+  /// - Precondition: the query has no `from`.
+  func tuple(of values: [ItemValue]) throws -> QueryResult? {
+    let counts: [Int] = values.compactMap { if case .vector(let vector) = $0.content { vector.count } else { nil } }
+    guard let longest = counts.max(), counts.contains(where: { $0 != longest && $0 != 1 }), plan.use == .script,
+      statement.hasOnly(.exec)
+    else { return nil }
+    let members: AnyVector = AnyVector(capacity: values.count)
+    for value in values {
+      switch value.content {
+      case .vector(let vector): members.push(.vector(vector.sharingHeader()))
+      case .scalar(let single): members.push(single.cell(at: 0))
+      }
+    }
+    var result: QueryResult = QueryResult()
+    result.otherForm = EmbeddedValue(.vector(members))
+    return result
   }
 
   /// Removes the row of constants if no row matches and the use of the query allows it. Warns where one row stands for

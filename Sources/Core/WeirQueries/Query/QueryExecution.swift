@@ -209,6 +209,7 @@ package final class QueryExecution {
         ? .int(Int32(truncatingIfNeeded: rows.rowCount)) : typed(value(of: item.value), of: item.value)
       try ItemValue.spread(value, names: item.names, at: item.value.span, to: &values)
     }
+    if statement.source == nil, let tuple = try tuple(of: values) { return tuple }
     var result = try QueryResult(values)
     if isKept { try matchConstants(&result) } else { try result.gather([]) }
     return try finish(

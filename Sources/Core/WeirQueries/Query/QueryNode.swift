@@ -252,12 +252,12 @@ package final class QueryNode: Node {
 
   /// - Parameter names: of the columns, each different from the others.
   static func value(_ result: QueryResult, _ names: [String], isExec: Bool) -> Cell {
-    isExec ? execValue(result, names) : .table(result.table(names))
+    if let value = result.otherForm { return value.cell.copy() }
+    return isExec ? execValue(result, names) : .table(result.table(names))
   }
 
   /// One column as a vector, or as a scalar when nothing but scalars were computed; several columns as a table.
   private static func execValue(_ result: QueryResult, _ names: [String]) -> Cell {
-    if let matrix = result.matrix { return .matrix(matrix) }
     guard result.columns.count == 1 else { return .table(result.table(names)) }
     if result.isScalar, result.columns[0].count == 1 { return result.columns[0].cell(at: 0) }
     return .vector(result.columns[0])
@@ -271,7 +271,7 @@ package final class QueryNode: Node {
     _ result: inout QueryResult, _ frame: Frame, branch: (Node, [Vector]) throws -> TableSnapshot? = { _, _ in nil }
   ) throws {
     result.isScalar = false
-    result.matrix = nil
+    result.otherForm = nil
     for (operation, query) in zip(statement.setOperations, others) {
       let known: TableSnapshot? =
         try operation.kind == .union && result.comparedColumns == nil ? branch(query, result.columns) : nil

@@ -10,8 +10,8 @@ package struct QueryResult {
   package var isScalar = false
   /// The columns that `distinct`, `except` and `intersect` compare; nil for all. See `GroupPlan.comparedColumns`.
   package var comparedColumns: Range<Int>?
-  /// What `exec … pivot by` gives in place of a table.
-  var matrix: MatrixObject?
+  /// The value in place of a table: the matrix of `exec … pivot by`, or the tuple of a query without `from`.
+  var otherForm: EmbeddedValue?
   /// For `ResultReader.writer`: the rows of a result that does not fit, in place of the columns.
   var spilled: SpilledRows?
 

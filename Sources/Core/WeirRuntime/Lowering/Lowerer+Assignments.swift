@@ -26,7 +26,8 @@ extension Lowerer {
       if case .name(let name) = container.kind, indices.count == 1, let index = indices[0],
         let place = existingPlace(name.text, scope)
       {
-        return VariableElementAction(place, index: lower(index, scope), value: value, operation: operation, span: span)
+        return VariableElementAction(
+          place, index: lower(index, scope), value: value, operation: operation, isInJIT: scope.hasJIT, span: span)
       }
       return ElementAssignAction(element, operation, value, span: span)
     case .member:

@@ -89,8 +89,8 @@ extension Lowerer {
     let resolved = resolved(definition, scope)
     code.defaults = defaults(resolved, scope)
     let legacy = definition.source.legacy
-    scope.returnsTuples =
-      !legacy.joinsResultsOfJIT && definition.annotations.contains { $0.name.text.lowercased() == "jit" }
+    scope.hasJIT = definition.annotations.contains { $0.name.text.lowercased() == "jit" }
+    scope.returnsTuples = scope.hasJIT && !legacy.joinsResultsOfJIT
     switch resolved.body {
     case .expression(let expression): code.body = ReturnAction(lower(expression, scope), span: expression.span)
     case .block(let statements): code.body = block(statements, scope, at: definition.span)

@@ -48,8 +48,8 @@ extension Lexer {
 
   /// The length of a blank outside of ASCII at the current byte, also of one without width, as in texts copied from web
   /// pages; nil for none.
-  func wideBlankLength() -> Int? {
-    switch (byte(), byte(1), byte(2)) {
+  func wideBlankLength(_ distance: Int = 0) -> Int? {
+    switch (byte(distance), byte(distance + 1), byte(distance + 2)) {
     case (0xC2, 0xA0, _): 2
     case (0xE3, 0x80, 0x80), (0xE2, 0x80, 0x80...0x8F), (0xE2, 0x80, 0xAF), (0xE2, 0x81, 0x9F...0xA0): 3
     case (0xEF, 0xBB, 0xBF): 3

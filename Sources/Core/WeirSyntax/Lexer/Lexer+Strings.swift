@@ -82,18 +82,24 @@ extension Lexer {
   /// Letters, digits, `_`, and a `.` before them (`` `600000.SH ``, `` `.SH ``) unless what follows it is called
   /// (`` `a.upper() ``).
   private mutating func scanWordCharacters() {
-    while isNamePart(byte()) { position += 1 }
-    while byte() == UInt8(ascii: "."), isNamePart(byte(1)) {
+    while isWordPart(0) { position += 1 }
+    while byte() == UInt8(ascii: "."), isWordPart(1) {
       var length = 1
-      while isNamePart(byte(length)) { length += 1 }
+      while isWordPart(length) { length += 1 }
       if byte(length) == UInt8(ascii: "(") || byte(length) == UInt8(ascii: "!") { return }
       position += length
     }
   }
 
+  /// Whether the byte at a distance continues a word after a backquote.
+  private func isWordPart(_ distance: Int) -> Bool {
+    let next: UInt8 = byte(distance)
+    return isNamePart(next) && (next < 0xC2 || wideBlankLength(distance) == nil || legacy.keepsWideBlanksInWords)
+  }
+
   /// The offset of the backquote that encloses one name with the one at `position`; nil where the word rule holds.
   private func closingBackquote() -> Int? {
-    guard isNamePart(byte(1)) else { return nil }
+    guard isWordPart(1) else { return nil }
     var depth = 0
     var index = position + 1
     var looseQuote: UInt8?
@@ -154,7 +160,7 @@ extension Lexer {
   private func closes(at index: Int) -> Bool {
     if isBlank(bytes[index - 1]) { return false }
     let after = index + 1 < bytes.count ? bytes[index + 1] : 0
-    return !isNamePart(after) && after != UInt8(ascii: "`")
+    return !isWordPart(index + 1 - position) && after != UInt8(ascii: "`")
   }
 }
 

@@ -160,6 +160,8 @@ extension ScienceCatalog {
 extension Call {
   /// - Throws: `.value` for a convention that does not exist.
   fileprivate func dayCount(_ word: String, _ index: Int) throws -> DayCount {
+    // The spelling before DolphinDB 3.00.4, which its compatibility notes equate with ISMA.
+    if word == "ActualActual" { return .actualActualISMA }
     guard let dayCount = DayCount(rawValue: word) else {
       throw invalid(index, "must be one of \(DayCount.allCases.map(\.rawValue).joined(separator: ", "))")
     }

@@ -427,9 +427,12 @@ final class VariableElementAction: Action {
   let index: Operand
   let value: Operand
   let operation: BinaryOperation?
+  /// Whether the statement is in a function with `@jit`, where one index into a matrix means a cell on a server.
+  private let isInJIT: Bool
 
-  init(_ variable: Place, index: Node, value: Node, operation: BinaryOperation?, span: SourceSpan) {
+  init(_ variable: Place, index: Node, value: Node, operation: BinaryOperation?, isInJIT: Bool, span: SourceSpan) {
     self.variable = variable
+    self.isInJIT = isInJIT
     self.index = Operand(index)
     self.value = Operand(value)
     self.operation = operation
@@ -482,6 +485,12 @@ final class VariableElementAction: Action {
     let cell = variable.cell(frame)
     if cell.pointee.isMissing {
       throw ScriptError(.name, "the variable `\(variable.name)` has no value here", at: span)
+    }
+    if isInJIT, cell.pointee.heapKind == .matrix, position.raw.isInteger, newValue.isScalar {
+      try frame.session.reportHabit(
+        .matrixIndex, at: span,
+        "one index assigns to a whole column of `\(variable.name)`, and to one cell under DolphinDB's `@jit`",
+        hint: "write `\(variable.name)[row, column]` for a cell, or `\(variable.name)[, column]` for a column")
     }
     do {
       guard let operation else {

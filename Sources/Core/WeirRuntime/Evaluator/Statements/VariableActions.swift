@@ -35,12 +35,7 @@ final class UndefAction: Action {
     let session = frame.session
     guard let names else {
       for name in session.globals.definedNames { session.globals.remove(name) }
-      // A unit defines its functions before it runs, and those that follow this statement are meant to stay.
-      session.functions = session.functions.filter { _, function in
-        let place: SourceSpan? =
-          (function as? ScriptFunction)?.definition.span ?? (function as? ClassObject)?.definition.span
-        return scope.isTopLevel && place.map { $0.file == span.file && $0.start > span.start } == true
-      }
+      session.undefineFunctions()
       session.modules.opened = [:]
       session.modules.carried = [:]
       return .normal
@@ -56,5 +51,18 @@ final class UndefAction: Action {
       }
     }
     return .normal
+  }
+}
+
+extension SessionContext {
+  /// Removes the functions and classes of the session. A unit defines its own before it runs, so those that follow the
+  /// running statement of the script stay.
+  package func undefineFunctions() {
+    let running: SourceSpan = state.pointee.statementSpan
+    functions = functions.filter { _, function in
+      let place: SourceSpan? =
+        (function as? ScriptFunction)?.definition.span ?? (function as? ClassObject)?.definition.span
+      return running != .none && place.map { $0.file == running.file && $0.start > running.start } == true
+    }
   }
 }
