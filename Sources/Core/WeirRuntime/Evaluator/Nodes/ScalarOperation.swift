@@ -157,19 +157,22 @@ enum ModuloOperation: ScalarOperation {
   @inline(__always)
   static func doubles(_ left: Double, _ right: Double) -> RawCell {
     if isNull(left, right) || right == 0 { return .double(nullDouble) }
-    let remainder: Double = truncatedRemainder(left, right)
-    return .double(remainder != 0 && (remainder < 0) != (right < 0) ? remainder + right : remainder)
+    let rest: Double = exactRest(left, right)
+    if rest == 0 { return .double(Double(signOf: left, magnitudeOf: 0)) }
+    return .double((rest < 0) != (right < 0) ? rest + right : rest)
   }
 
-  /// The result of C's `fmod`, which takes a step for each bit of the quotient. The rounded quotient is the true one or
-  /// one more, and for both a fused multiply-add is exact.
+  /// `left` less a multiple of `right`, without rounding, and smaller than `right` in magnitude. C's `fmod` takes a
+  /// step for each bit of the quotient, and the fused multiply-add is a call, so small quotients use neither.
   @inline(__always)
-  private static func truncatedRemainder(_ left: Double, _ right: Double) -> Double {
-    let (dividend, divisor): (Double, Double) = (left.magnitude, right.magnitude)
-    let quotient: Double = dividend / divisor
-    guard _fastPath(quotient < 0x1p52 && divisor.isFinite) else { return left.truncatingRemainder(dividingBy: right) }
-    let rest: Double = dividend.addingProduct(-Double(Int64(quotient)), divisor)
-    return Double(signOf: left, magnitudeOf: rest < 0 ? rest + divisor : rest)
+  private static func exactRest(_ left: Double, _ right: Double) -> Double {
+    let quotient: Double = left / right
+    guard quotient.magnitude < 0x1p52, right.isFinite else { return left.truncatingRemainder(dividingBy: right) }
+    let times: Double = Double(Int64(quotient))
+    guard _fastPath(quotient.magnitude < 0x1p26) else { return left.addingProduct(-times, right) }
+    // The products of 26 bits with both halves of the divisor are exact.
+    let high: Double = Double(bitPattern: right.bitPattern & ~0x7FF_FFFF)
+    return left - times * high - times * (right - high)
   }
 }
 
@@ -177,6 +180,7 @@ enum ModuloOperation: ScalarOperation {
 enum FormerModuloOperation: ScalarOperation {
   static func ints(_ left: Int32, _ right: Int32) -> RawCell { ModuloOperation.ints(left, right) }
   static func longs(_ left: Int64, _ right: Int64) -> RawCell { ModuloOperation.longs(left, right) }
+  @inline(__always)
   static func doubles(_ left: Double, _ right: Double) -> RawCell {
     guard !isNull(left, right), right != 0, abs(left) < 0x1p53 else { return ModuloOperation.doubles(left, right) }
     // The product may be rounded beyond the dividend, as in 1.7 % 0.1.

@@ -16,9 +16,11 @@ extension StepCompiler {
     case let node as GlobalNode: return try read(Place(kind: .global(node.slot), name: node.name))
     case let node as ConstantNode where !node.value.isMissing: return constant(node.value.raw)
     case let node as FormerModuloNode:
-      let remainder: TypedRegister = try apply(.modulo, try value(node.left.node), try value(node.right.node))
-      guard remainder.tag != Cell.doubleTag else { throw Unsupported() }
-      return remainder
+      let (left, right): (TypedRegister, TypedRegister) = (try value(node.left.node), try value(node.right.node))
+      guard max(left.tag, right.tag) == Cell.doubleTag, let (first, second) = try promoted(left, right) else {
+        return try apply(.modulo, left, right)
+      }
+      return try produce(.formerModuloDoubles, Cell.doubleTag, first, second)
     case let node as BinaryNode: return try apply(node.operation, try value(node.left.node), try value(node.right.node))
     case let node as KernelOperatorNode: return try apply(node.operation, try value(node.left), try value(node.right))
     case let node as BetweenNode:

@@ -23,6 +23,7 @@ extension TypedInstruction.Opcode {
     case .divideDoubles: return handleDivideDoubles
     case .ratioDoubles: return handleRatioDoubles
     case .moduloDoubles: return handleModuloDoubles
+    case .formerModuloDoubles: return handleFormerModuloDoubles
     case .divideByConstant: return handleDivideByConstant
     case .moduloByConstant: return handleModuloByConstant
     case .lessIntegers: return handleLessIntegers
@@ -98,6 +99,7 @@ private typealias Raw = UnsafeMutableRawPointer
 @c private func handleDivideDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(DivideOperation.self) } }
 @c private func handleRatioDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(RatioOperation.self) } }
 @c private func handleModuloDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(ModuloOperation.self) } }
+@c private func handleFormerModuloDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(FormerModuloOperation.self) } }
 @c private func handleDivideByConstant(_ at: Raw) -> Raw {
   run(at) { $0.divideByConstant(DivideOperation.self) { quotient, _ in quotient } }
 }

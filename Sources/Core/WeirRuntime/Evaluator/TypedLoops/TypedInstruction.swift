@@ -11,7 +11,7 @@ struct TypedInstruction {
     /// `result = left op right`, for operands of the named type.
     case addInts, subtractInts, multiplyInts, divideInts, ratioInts, moduloInts
     case addLongs, subtractLongs, multiplyLongs, divideLongs, ratioLongs, moduloLongs
-    case addDoubles, subtractDoubles, multiplyDoubles, divideDoubles, ratioDoubles, moduloDoubles
+    case addDoubles, subtractDoubles, multiplyDoubles, divideDoubles, ratioDoubles, moduloDoubles, formerModuloDoubles
     /// `result = left op right`, for integers of `tag` and a positive constant. `subject` is (2^64 - 1) / `right`.
     case divideByConstant, moduloByConstant
     /// `result = op(left, right)`. They fail for a null.
