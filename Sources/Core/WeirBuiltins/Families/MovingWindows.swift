@@ -60,8 +60,8 @@ extension StandardCatalog {
   static let movingPlaces: [Builtin] = [
     .moving("mmax", WindowExtremes.maximum),
     .moving("mmin", WindowExtremes.minimum),
-    position("mimax", WindowExtremes.maximumIndex),
-    position("mimin", WindowExtremes.minimumIndex),
+    .moving("mimax", WindowExtremes.maximumIndex),
+    .moving("mimin", WindowExtremes.minimumIndex),
     position("mimaxLast", WindowExtremes.lastMaximumIndex),
     position("miminLast", WindowExtremes.lastMinimumIndex),
     windowEnd("mfirst", WindowPlaces.first),
