@@ -14,6 +14,8 @@ GROUPS: str = "t = table(take(1..200, 600) as k, take([1, NULL, NULL, NULL, NULL
 MEANINGS: list[tuple[str, str, str]] = [
     ("return 10.5 % 0.05", "0", "0.05"),
     ("s = 0.0; for (i in 0:300) s += (10.5 + i % 1) % 0.05; return s", "0", "15"),
+    ("s = 0.0; for (i in 0:300) s += (21 + i % 1) % 0.05 + 7 % 4l; return s", "900", "915"),
+    ("return rows(select z as y, sum(v) from table(1 3 as v) group by interval(v, 1, 0) as z)", "2", "3"),
     ("return sum(each(x -> x % 0.05, take(10.5, 300)))", "0", "15"),
     ("return sum(take(10.5, 300) % 0.05)", "15", "15"),
     ("z = 0.0; for (i in 0:300) r = -z; return [signbit(r), signbit(-z)]", "[true,true]", "[false,false]"),
@@ -25,7 +27,7 @@ MEANINGS: list[tuple[str, str, str]] = [
     (f'{SERIES}; return flatten(asFreq(s, "XNYS"))', "[,]", "[1.5,2.5]"),
     (f'{SERIES}; return type(rowNames(resample(s, "XNYS", last))) == DATE', "false", "true"),
     ("return mimaxLast(1 NULL NULL, 2)", "[,0,]", "[,0,-1]"),
-    (f"{GROUPS}; return sum(contextby(x -> mimax(x, 2), t.v, t.k) == -1) > 0", "false", "true"),
+    (f"{GROUPS}; return sum(contextby(x -> mimaxLast(x, 2), t.v, t.k) == -1) > 0", "false", "true"),
     ("return strlen(`a\u00a0)", "3", "1"),
 ]
 

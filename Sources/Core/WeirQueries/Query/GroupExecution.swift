@@ -11,6 +11,8 @@ final class GroupExecution {
   /// For each key its value for every group.
   private var keys: [Vector] = []
   private var interval: (key: IntervalKey, name: String)?
+  /// For `interval`: the name of the key that a column of the result is, by the column's index.
+  private var keyNames: [Int: String] = [:]
   private var made: QueryGroups?
   /// The groups of rows that were read part by part; nil when the rows are at hand.
   private let merged: MergedGroups?
@@ -39,7 +41,11 @@ final class GroupExecution {
       sortColumns = try sets.map { try $0.compute() }[0]
       result = try QueryResult.joined(sets.map(\.result), query.session)
     }
-    if let interval { try interval.key.fill(&result, keys: plan.keys.map(\.name), window: interval.name) }
+    if let interval {
+      let isFormer: Bool = query.session.rules(at: clause.span).fillsByNamesOfKeys
+      try interval.key.fill(
+        &result, keys: plan.keys.map(\.name), window: interval.name, renamed: isFormer ? [:] : keyNames)
+    }
     result.comparedColumns = plan.comparedColumns
     try query.finish(&result, sortedBy: sortColumns)
     let shown = plan.shownCount
@@ -54,12 +60,16 @@ final class GroupExecution {
     try makeGroups()
     for (key, values) in zip(plan.keys, keys) where key.isShown { result.append(key.name, values) }
     if Shortcut.groupedEvaluation.isOn { try made?.prepareSums(plan.summed) }
-    for item in plan.items { try append(item) }
+    for item in plan.items {
+      try append(item)
+      noteKey(of: item)
+    }
     let sortColumns = try plan.order.map { key -> Int in
       switch key {
       case .resultColumn(let index): return index
       case .value(let item):
         result.append("", try value(item))
+        noteKey(of: item)
         return result.names.count - 1
       }
     }
@@ -78,6 +88,12 @@ final class GroupExecution {
       query.partOrder?.rows = SourceRows.compose(merged?.firstRows ?? groups.grouping.firstRows, positions)
     }
     return sortColumns
+  }
+
+  /// - Precondition: the item has made the last column of the result.
+  private func noteKey(of item: GroupPlan.Item) {
+    guard interval != nil, item.names.count == 1, let key = item.key else { return }
+    keyNames[result.names.count - 1] = plan.keys[key].name
   }
 
   /// The groups in the order of the result; nil for that of their numbers.

@@ -62,10 +62,11 @@ struct IntervalKey {
   /// - Parameters:
   ///   - keys: the names of all keys.
   ///   - window: the name of this one.
-  func fill(_ result: inout QueryResult, keys: [String], window: String) throws {
-    let keyColumns = result.names.indices.filter { keys.contains(result.names[$0]) }
-    guard let windowColumn = keyColumns.first(where: { result.names[$0] == window }) else { return }
-    let others = keyColumns.filter { $0 != windowColumn }
+  ///   - renamed: for the columns that are keys under other names, the names of these keys.
+  func fill(_ result: inout QueryResult, keys: [String], window: String, renamed: [Int: String]) throws {
+    let names: [String] = result.names.indices.map { renamed[$0] ?? result.names[$0] }
+    guard let windowColumn = names.firstIndex(of: window) else { return }
+    let others: [Int] = names.indices.filter { keys.contains(names[$0]) && $0 != windowColumn && renamed[$0] != window }
     if case .none = filling {
       return try result.gather(
         try SortKernel.order(keys: (others + [windowColumn]).map { SortKey(result.columns[$0]) }))
@@ -73,7 +74,7 @@ struct IntervalKey {
     let frame = try frame(result, windowColumn, others)
     for index in result.columns.indices {
       let column = result.columns[index]
-      if index == windowColumn {
+      if index == windowColumn || renamed[index] == window {
         result.columns[index] = frame.labels
       } else if others.contains(index) {
         result.columns[index] = try column.gather(frame.leaders)

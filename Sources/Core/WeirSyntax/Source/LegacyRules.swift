@@ -148,9 +148,11 @@ extension LegacyRules {
   package var convertsNaNToNull: Bool { isUpTo9 }
   /// `group by` does not add its keys to a result if the query has a window function.
   package var omitsKeysBesideWindows: Bool { isUpTo9 }
+  /// `interval` of `group by` does not take a key for one if the result shows it under another name.
+  package var fillsByNamesOfKeys: Bool { isUpTo9 }
   /// With a trading calendar, `asFreq` takes the rows at midnight, and resampled labels keep their type.
   package var samplesTradingDaysAtMidnight: Bool { isUpTo9 }
-  /// `mimax` and its kin give null instead of -1 for a window without values.
+  /// `mimaxLast` and `miminLast` give null instead of -1 for a window without values.
   package var hasNullWindowPositions: Bool { isUpTo9 }
 }
 
