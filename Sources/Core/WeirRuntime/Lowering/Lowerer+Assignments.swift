@@ -74,7 +74,7 @@ extension Lowerer {
     checkChangeable(name, scope, at: nameSpan)
     if isReadOnly(name, scope) { return failedAction(readOnlyError(name, scope, at: nameSpan)) }
     guard let place = existingPlace(name, scope) else {
-      return failedAction(.unknownName(name, at: nameSpan))
+      return failedAction(.unknownName(name, at: nameSpan, hint: sessionVariableHint(for: name, scope)))
     }
     if case .field(let field) = place.kind {
       return AssignAction(

@@ -168,10 +168,14 @@ extension Lowerer {
     return "a backquoted string ends at an operator: write `\"\(String(decoding: bytes[start..<end], as: UTF8.self))\"`"
   }
 
+  /// The hint for a variable of the session that a function names; nil for other names.
+  func sessionVariableHint(for name: String, _ scope: Scope) -> String? {
+    guard !scope.isTopLevel, session.globals.isDefined(name) || unitNames.contains(name) else { return nil }
+    return "a function does not see the session's variables: pass `\(name)` as an argument, or share it"
+  }
+
   private func suggestion(for name: String, _ scope: Scope, isCalled: Bool) -> String? {
-    if !scope.isTopLevel, session.globals.isDefined(name) || unitNames.contains(name) {
-      return "a function does not see the session's variables: pass `\(name)` as an argument, or share it"
-    }
+    if let hint = sessionVariableHint(for: name, scope) { return hint }
     if isCalled, let hint = session.hint(forRejectedView: name) { return hint }
     if isBesideText, !isCalled { return "a string needs quotes: `\"\(name)\"`" }
     if scope.columns?.results.contains(name) == true {
