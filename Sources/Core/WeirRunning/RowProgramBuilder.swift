@@ -331,6 +331,9 @@ package final class RowProgramBuilder {
       return try step(label, over: columns, at: span) { [session, parameters] samples in
         let cells = ArgumentList(capacity: parameters.count)
         for parameter in parameters { cells.push(parameter.value(samples)) }
+        // The warnings of the function get the location of its call in the metrics.
+        let outerSpan: SourceSpan = exchange(&session.state.pointee.callSpan, with: span)
+        defer { session.state.pointee.callSpan = outerSpan }
         guard let running = try function.running(cells, in: session) else {
           throw KernelError.unsupported("\(function.name) does not run along rows")
         }

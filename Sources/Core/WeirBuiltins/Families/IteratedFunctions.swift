@@ -53,7 +53,7 @@ extension StandardCatalog {
   }
 
   private static func iteratedInTime(_ call: borrowing Call) throws -> RunningFunction {
-    let length = try TimeLength(call[3])
+    let length = try WindowArguments.length(call, 3)
     let isClosed = try call.bool(5, default: false)
     /// The first row whose time lies in the window that ends with `row`.
     func start(_ times: Vector, _ row: Int, isClosed: Bool) throws -> Int {

@@ -34,16 +34,17 @@ extension StandardCatalog {
     Builtin(
       "tmove(T, X, window)",
       running: RunningForm(columns: 0..<2) { call in
-        try .movedInTime(by: try TimeLength(call[2]), like: [try call.vector(0), try call.vector(1)])
+        try .movedInTime(by: try WindowArguments.length(call, 2), like: [try call.vector(0), try call.vector(1)])
       }
     ) { call in
       let times = try call.vectorOrScalar(0)
       let data = try Builtin.checked(call, try call.vectorOrScalar(1))
-      return .vector(try TimeSpan.valuesBefore(data, times, try TimeLength(call[2])))
+      return .vector(try TimeSpan.valuesBefore(data, times, try WindowArguments.length(call, 2)))
     },
     Builtin(
       "tmovingWindowData(T, X, window, [leftClosed=false])",
       running: RunningForm(columns: 0..<2) { call in
+        try call.checkSpan(2, of: call[0].elementType)
         let (span, isLeftClosed) = (EmbeddedValue(call[2].copy()), try call.bool(3, default: false))
         return .replaying(
           check: { columns, groups, kept in try RunningFunction.checkTimes(columns[0], groups, kept) },
@@ -55,6 +56,7 @@ extension StandardCatalog {
       }
     ) { call in
       let data = try Builtin.checked(call, try call.vectorOrScalar(1))
+      try call.checkSpan(2, of: call[0].elementType)
       return .vector(
         try listedTimeWindows(
           try call.vectorOrScalar(0), data, call[2], isLeftClosed: try call.bool(3, default: false)))

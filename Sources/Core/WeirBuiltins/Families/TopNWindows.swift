@@ -161,7 +161,7 @@ struct TopNCall: Sendable {
   private func running(_ call: borrowing Call, _ kernel: TopNKernel) throws -> RunningFunction {
     guard let window else { return try kernel.running(nil) }
     return try kernel.running(
-      first == 1 ? RunningExtent(try TimeLength(call[window])) : RunningExtent(try extent(call)))
+      first == 1 ? RunningExtent(try WindowArguments.length(call, window)) : RunningExtent(try extent(call)))
   }
 
   private func size(_ call: borrowing Call) throws -> TopNSize {

@@ -29,6 +29,7 @@ enum WindowArguments {
 
   private static func starts(_ call: borrowing Call, _ window: Int, _ labels: Vector) throws -> [Int] {
     guard call[window].isScalar, !call[window].isNull else { throw call.expected(window, "a number or a DURATION") }
+    try call.checkSpan(window, of: labels.type)
     return try TimeSpan.windowStarts(labels, span: call[window])
   }
 
@@ -52,6 +53,12 @@ enum WindowArguments {
       throw call.expected(times, "times or integers in ascending order")
     }
     return .from(try starts(call, window, labels))
+  }
+
+  /// The length of a window along the times in the first argument.
+  static func length(_ call: borrowing Call, _ window: Int) throws -> TimeLength {
+    try call.checkSpan(window, of: call[0].elementType)
+    return try TimeLength(call[window])
   }
 }
 
@@ -128,7 +135,7 @@ extension Builtin {
       signature, isConcurrent: true,
       running: RunningForm(columns: 0..<2) { call in
         try function(call).running(
-          [try call.vector(0), try call.vector(1)], RunningExtent(try TimeLength(call[window])))
+          [try call.vector(0), try call.vector(1)], RunningExtent(try WindowArguments.length(call, window)))
       }
     ) { call in
       let extent = try WindowArguments.time(call, window: window)
@@ -145,7 +152,8 @@ extension Builtin {
     Builtin(
       signature, isConcurrent: true,
       running: RunningForm(columns: 0..<3) { call in
-        try function.running(try (0..<3).map { try call.vector($0) }, RunningExtent(try TimeLength(call[3])))
+        try function.running(
+          try (0..<3).map { try call.vector($0) }, RunningExtent(try WindowArguments.length(call, 3)))
       }
     ) { call in
       let extent = try WindowArguments.time(call, window: 3)

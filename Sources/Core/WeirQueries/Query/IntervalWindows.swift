@@ -92,6 +92,15 @@ struct IntervalArguments {
     return units
   }
 
+  /// As `units`, for a length along the times. It warns of a `NanosecondSpan`.
+  func timeSpan(_ name: String, of type: ElementType, or calendar: TradingCalendar? = nil) throws -> Int64? {
+    guard let units = try units(name, of: type, or: calendar) else { return nil }
+    if type.nanosecondsPerUnit == 1, let value = try value(name) {
+      try NanosecondSpan(value, of: type)?.report("`\(name)` of `\(call.name.rawValue)`", at: span, in: query.session)
+    }
+    return units
+  }
+
   func isTrue(_ name: String) throws -> Bool {
     guard let value = try value(name) else { return false }
     return try !value.isNull && value.asInt64() != 0
@@ -139,7 +148,7 @@ struct IntervalWindows {
   init(_ call: IntervalArguments, _ moments: Vector, _ query: QueryExecution) throws {
     let type = moments.type
     line = WindowLine(type: type, calendar: try call.calendar("duration", of: type))
-    guard let length = try call.units("duration", of: type, or: line.calendar) else {
+    guard let length = try call.timeSpan("duration", of: type, or: line.calendar) else {
       throw ScriptError(.arguments, "`interval` needs a duration", at: call.span)
     }
     self.length = length

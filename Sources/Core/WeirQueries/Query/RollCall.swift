@@ -72,7 +72,11 @@ struct RollWindows {
       throw ScriptError(.type, "`X` of `roll` must hold times, got \(type.name)", at: arguments.span)
     }
     listed = stepType == .window ? try RollWindows.listed(arguments, type) : []
-    step = stepType == .window ? 1 : try arguments.units("step", of: type) ?? 0
+    switch stepType {
+    case .window: step = 1
+    case .time: step = try arguments.timeSpan("step", of: type) ?? 0
+    default: step = try arguments.units("step", of: type) ?? 0
+    }
     guard step > 0 else { throw ScriptError(.arguments, "`roll` needs a step", at: arguments.span) }
     excluded = stepType == .time ? try RollWindows.excluded(arguments, type) : []
     line = try RollWindows.line(values, groups, adds: stepType == .volume)

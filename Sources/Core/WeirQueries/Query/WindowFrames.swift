@@ -64,14 +64,15 @@ final class WindowFrames {
     switch bound {
     case .unbounded: Edge(kind: .unbounded)
     case .currentRow: Edge(kind: .currentRow)
-    case .preceding(let node): try edge(try node.eval(frame), isPreceding: true, column, rows)
-    case .following(let node): try edge(try node.eval(frame), isPreceding: false, column, rows)
+    case .preceding(let node): try edge(node, isPreceding: true, column, rows, frame)
+    case .following(let node): try edge(node, isPreceding: false, column, rows, frame)
     }
   }
 
   private static func edge(
-    _ distance: borrowing Cell, isPreceding: Bool, _ column: Vector?, _ rows: WindowPartitions
+    _ node: Node, isPreceding: Bool, _ column: Vector?, _ rows: WindowPartitions, _ frame: Frame
   ) throws -> Edge {
+    let distance: Cell = try node.eval(frame)
     guard let column else {
       guard distance.isScalar, distance.elementType.isIntegerLike, !distance.isNull else {
         throw KernelError.type("a frame of rows needs whole numbers")
@@ -89,6 +90,7 @@ final class WindowFrames {
     guard distance.isScalar, distance.elementType.isIntegerLike, !distance.isNull else {
       throw KernelError.type("a frame of a range needs an integer or a DURATION")
     }
+    try NanosecondSpan(distance, of: column.type)?.report("a bound of `range`", at: node.span, in: frame.session)
     let step = try distance.asInt64()
     return Edge(kind: .values, limits: try integers(try TimeSpan.moved(column, by: isSmaller ? -step : step)))
   }

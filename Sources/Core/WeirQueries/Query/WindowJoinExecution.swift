@@ -24,10 +24,10 @@ struct WindowJoinExecution {
     try join.checkKeys(at: span)
     frame.session.profile?.note(join.way)
     let last = join.keys[join.keys.count - 1]
+    let times: Vector = try join.left.column(last.left)
     let windows = try WindowJoin(
-      try join.joinKeys(join.keys.dropLast()), left: try join.left.column(last.left),
-      right: try join.right.column(last.right),
-      window: try range(), isPrevailing: join.method == .prevailingWindow)
+      try join.joinKeys(join.keys.dropLast()), left: times, right: try join.right.column(last.right),
+      window: try range(of: times.type), isPrevailing: join.method == .prevailingWindow)
     switch window.aggregates {
     case .items(let items): return try rows(items, windows, frame, scope)
     case .value(let node):
@@ -71,7 +71,7 @@ struct WindowJoinExecution {
     return result
   }
 
-  private func range() throws -> WindowJoin.Window {
+  private func range(of times: ElementType) throws -> WindowJoin.Window {
     let value = try window.range.eval(frame)
     guard let pair = value.pair else {
       throw ScriptError(
@@ -87,6 +87,8 @@ struct WindowJoinExecution {
     guard !from.isNull, !to.isNull, from <= to else {
       throw ScriptError(.value, "the window ends before it begins", at: window.range.span)
     }
+    try NanosecondSpan(value, of: times)?
+      .report("`window` of `\(join.method.rawValue)`", at: window.range.span, in: frame.session)
     return from == 0 && to == 0 ? .sincePrevious : .span(from: .units(from), to: .units(to))
   }
 

@@ -22,6 +22,7 @@ final class BatchOperation {
   let operands: [Node]
   /// Has the operands as its columns. It has no state, so all threads evaluate it.
   private let node: Node
+
   var span: SourceSpan { node.span }
 
   /// Nil for a node that may have side effects, or needs more than the values of its operands.
