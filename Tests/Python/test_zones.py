@@ -91,3 +91,61 @@ def test_times_in_utc_keep_their_instant_or_give_a_notice() -> None:
     notice = "take and show times in Asia/Shanghai"
     expected = [notice, "False", "True"] * len(SHIFTING) + ["True", "True"]
     assert [notice if notice in line else line for line in lines] == expected
+
+
+def zoned(zone: str, time: str = "2024-07-15 14:00") -> pd.Timestamp:
+    return pd.Timestamp(time, tz=zone)
+
+
+def frame_in(zone: str) -> pd.DataFrame:
+    return pd.DataFrame({"t": [zoned(zone)]})
+
+
+@pytest.mark.parametrize(
+    ("own", "parameter", "name"),
+    [
+        ("America/New_York", zoned("UTC"), "UTC"),
+        ("UTC", zoned("Asia/Tokyo"), "+09:00"),
+        ("Europe/London", zoned("UTC"), "UTC"),
+        ("Europe/London", zoned("UTC", "2024-01-15"), None),
+        ("America/New_York", zoned("America/New_York"), None),
+        ("America/New_York", zoned("America/New_York", "2024-01-15"), None),
+        ("America/New_York", dt.datetime(2024, 7, 15), None),
+    ],
+)
+def test_a_parameter_in_another_zone_gives_a_warning(
+    own: str, parameter: dt.datetime, name: str | None, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with weir.connect() as s:
+        s["rows"] = frame_in(own)
+        for _ in range(2):
+            s.sql("select count(*) from rows where t > ?", [parameter])
+    lines = [line for line in capsys.readouterr().err.splitlines() if line.endswith("[different-zones]")]
+    assert [f"'{name}'" in line and f"'{own}'" in line for line in lines] == ([True] if name else [])
+
+
+@pytest.mark.parametrize(
+    ("zone", "count"), [("UTC", 1), ("Asia/Tokyo", 1), ("America/New_York", 0), ("America/Toronto", 0)]
+)
+@pytest.mark.parametrize("source", ["FRAME", '"a.parquet"', 'parquet::loadParquet("a.parquet")'])
+def test_columns_in_two_zones_give_a_warning(
+    source: str, zone: str, count: int, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with weir.connect() as s:
+        s["other"] = frame_in(zone)
+        s.sql(f"exec t from {source}")
+    assert capsys.readouterr().err.count("[different-zones]") == count
+
+
+def test_times_that_keep_their_instants_give_no_warning(capsys: pytest.CaptureFixture[str]) -> None:
+    with weir.connect(timezone="UTC") as s:
+        s.sql("select count(*) from FRAME where t > ?", [zoned("Asia/Tokyo")])
+    with weir.connect() as s:
+        s.sql("create database d; create table d.m (ts timestamp, v int)")
+        for zone in ("UTC", "Asia/Tokyo"):
+            s.sql("insert into d.m values (?, 1)", [zoned(zone)])
+            s.sql("select count(*) from d.m where ts > ?", [zoned(zone)])
+    for zone in ("UTC", "Asia/Tokyo"):
+        with weir.connect() as s:
+            s["rows"] = frame_in(zone)
+    assert "different-zones" not in capsys.readouterr().err

@@ -49,6 +49,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   let policy = Mutex<SessionPolicy?>(nil)
   /// The losses of imports on other threads, which the next task passes to the session.
   private let importLosses = Mutex<Set<ImportLoss>>([])
+  /// The zones that these imports have dropped, in their order.
+  private let droppedZones = Mutex<[String]>([])
   private let processID = SystemProcess.id
   private let cancellation: Cancellation
   private let notices: NoticeChannel
@@ -110,10 +112,12 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   func arrowTimes(hasExactForm: Bool = false) throws -> ArrowTimes {
     try checkProcess()
     let site: Site? = self.site
-    let times = ArrowTimes(zone: zone.withLock { $0?.name }) { [notices] notice in
+    var times = ArrowTimes(zone: zone.withLock { $0?.name }) { [notices] notice in
       notices.actingByDefault { site?.notifyOnce([notice]) }
     }
-    return hasExactForm ? times : times.noting { loss in self.importLosses.withLock { _ = $0.insert(loss) } }
+    guard !hasExactForm else { return times }
+    times.noteZone = { name in self.droppedZones.withLock { if !$0.contains(name) { $0.append(name) } } }
+    return times.noting { loss in self.importLosses.withLock { _ = $0.insert(loss) } }
   }
 
   /// Queues a task. One that comes from a function of the running script is run at once.
@@ -210,6 +214,11 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
         // `run` has reset the cancellation, and with it a request that came just before.
         guard !monitor.withLock({ task.isCancelled }) else { throw Interruption.error }
         for loss in importLosses.withLock({ exchange(&$0, with: []) }) { session.context.importObserver?.note(loss) }
+        for name in droppedZones.withLock({ exchange(&$0, with: []) }) {
+          // The import has already failed for a zone that is not known.
+          guard let dropped = try? DroppedZone.named(name, on: ForeignWorkspace.host.disk) else { continue }
+          try session.context.note(dropped)
+        }
         session.context.hasTemporaryHome = hasTemporaryHome.load(ordering: .relaxed)
         return try BusyTimeout.ofTask.withValue(busyTimeout.withLock { $0 }) { try work(session) }
       }

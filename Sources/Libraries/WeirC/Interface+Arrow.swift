@@ -89,10 +89,12 @@ package func weir_import_array(
 }
 
 extension Session {
-  /// Records the loss of the zone UTC by times that become a variable or an argument, which have no `ExactForm`.
-  func noteZone(of value: Value) {
+  /// Records the loss of their zone by times that become a variable or an argument, which have no `ExactForm`.
+  /// - Throws: `.value` when warnings are errors.
+  func noteZone(of value: Value) throws {
     let shown = value.heldCell
     let exact = value.exactForm
+    try context.noteZone(of: shown, exact: exact)
     guard exact.elementType.isDateTime, context.timeSeriesZone == nil else { return }
     let showsUTC: Bool
     if let times = shown.vector, let instants = exact.vector {

@@ -185,7 +185,11 @@ extension Lowerer {
     var collector = NameCollector()
     visit(&collector)
     let names = collector.names.sorted().filter { isVariable($0, scope) }.flatMap { [$0, ExactForm.variable(of: $0)] }
-    return CapturedNodes(nodes: names.compactMap { name in variable(name, scope, at: .none).map { (name, $0) } })
+    let nodes = names.compactMap { name in variable(name, scope, at: .none).map { (name, $0) } }
+    if nodes.contains(where: { ExactForm.isVariable($0.0) }) {
+      session.droppedZones.exactStatementCount.wrappingAdd(1, ordering: .relaxed)
+    }
+    return CapturedNodes(nodes: nodes)
   }
 
   /// `insert into db.t select …`, `insert into db.t u`: the rows come from an ordinary table or query.

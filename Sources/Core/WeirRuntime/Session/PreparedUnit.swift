@@ -31,6 +31,8 @@ package final class PreparedUnit {
     let actions: [Action]
     let onlyReads: Bool
     let hasExactForms: Bool
+    /// Whether a time-series statement takes the exact forms.
+    let takesExactForms: Bool
     /// See `KeyParameters`.
     let replacements: [String: String]
     let meanings: NameMeanings
@@ -181,6 +183,9 @@ package final class PreparedUnit {
         do {
           try session.interruptibly {
             let actions: [Action] = try actions(of: part, hasExactForms, replacements, session)
+            if hasExactForms, lowered[part]?.takesExactForms == false {
+              for index in 0..<count { try session.noteZone(of: values[index], exact: values[count + index]) }
+            }
             if lowered[part]?.onlyReads != true { mayHaveWritten = true }
             try session.run(actions, frame)
           }
@@ -218,12 +223,14 @@ package final class PreparedUnit {
     }
     // Taken first: a unit that defines functions is lowered again for each run.
     let meanings = NameMeanings(words, scope, session)
+    let exactCount: Int = session.droppedZones.exactStatementCount.load(ordering: .relaxed)
     let actions = try session.lower(try KeyParameters.replacing(replacements, in: parts[part]), scope)
     if maySpill, part == parts.count - 1, let last = actions.last as? ShowAction {
       Lowerer(session: session).queries.allowSpilledResult(of: last.node, isExported: false)
     }
     lowered[part] = Lowered(
       actions: actions, onlyReads: session.onlyReads(parts[part]), hasExactForms: hasExactForms,
+      takesExactForms: session.droppedZones.exactStatementCount.load(ordering: .relaxed) != exactCount,
       replacements: replacements, meanings: meanings, database: session.timeSeriesDatabase,
       catalog: session.schemaCatalog)
     return actions

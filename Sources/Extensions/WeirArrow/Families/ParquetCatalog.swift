@@ -249,7 +249,7 @@ private final class ParquetArguments {
     var (names, read) = try columns(call)
     if !call.has(first + 2) || call[first + 2].isVoid { call.session.site.notifyOnce(indexNotices(besides: read)) }
     call.session.site.notifyOnce(read.compactMap(\.notice))
-    for index in read.indices { call.session.arrowTimes.apply(to: &read[index].field, column: names[index]) }
+    for index in read.indices { try call.session.arrowTimes.apply(to: &read[index].field, column: names[index]) }
     return (names, read)
   }
 

@@ -16,6 +16,7 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
     var warning: (warning: TextWarning, origin: WarningOrigin)?
     var failure: KernelError?
     var losesUTC: Bool = false
+    var droppedZone: (name: String, origin: WarningOrigin)?
   }
 
   /// A column for each type that has occurred, which spares the others the work of `declaration(of:)`.
@@ -32,6 +33,7 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
   private let site: Site
   private let observer: (any ImportObserver)?
   private let sessionZone: String?
+  private let droppedZones: DroppedZones
   private let widened: WidenedColumns
   /// The keys that `widened` had at the start.
   private let widenedKeys: Set<String>
@@ -40,6 +42,7 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
     site = session.site
     observer = session.importObserver
     sessionZone = session.timeSeriesZone?.name
+    droppedZones = session.droppedZones
     widened = session.widenedColumns
     widenedKeys = widened.all
   }
@@ -92,7 +95,7 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
         messages[index, default: Messages()].warning = (warning, WarningOrigin(session, at: .none))
       }
       empties.append(try choice?.empty.sharingHeader() ?? .empty(.double))
-      apply(choice, type: empties[index].columnType, to: index)
+      try apply(choice, type: empties[index].columnType, to: index, in: session)
     }
     shape = TableSnapshot(differentNames: union.names, columns: empties)
   }
@@ -156,7 +159,12 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
     return FileUnion.Declaration(try plain.emptyVector(on: site.host.disk), zone: name)
   }
 
-  private mutating func apply(_ choice: FileUnion.Choice?, type: ColumnType, to index: Int) {
+  private mutating func apply(
+    _ choice: FileUnion.Choice?, type: ColumnType, to index: Int, in session: SessionContext
+  )
+    throws
+  {
+    var dropped: String?
     var (notices, losesUTC): (Set<String>, Bool) = ([], false)
     for layout in layouts.indices where index < layouts[layout].count {
       layouts[layout][index]?.type = type
@@ -167,14 +175,16 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
       if field.values.zone != nil, let zone = choice?.zone {
         field.values.format = field.values.format.prefix(4) + zone
       }
-      let times = ArrowTimes(zone: sessionZone) { notices.insert(choice?.zoneNotice ?? $0) }
-      times.noting { _ in losesUTC = true }.apply(to: &field, column: union.names[index])
+      var times = ArrowTimes(zone: sessionZone) { notices.insert(choice?.zoneNotice ?? $0) }
+      times.noteZone = { dropped = $0 }
+      try times.noting { _ in losesUTC = true }.apply(to: &field, column: union.names[index])
       layouts[layout][index]?.field = field
     }
     if let notice = choice?.zoneNotice { notices.insert(notice) }
     guard losesUTC || !notices.isEmpty else { return }
     messages[index, default: Messages()].notices = notices.sorted()
     messages[index]?.losesUTC = losesUTC
+    messages[index]?.droppedZone = dropped.map { ($0, WarningOrigin(session, at: .none)) }
   }
 
   // MARK: Reading
@@ -223,6 +233,9 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
     guard let own = messages[index] else { return }
     site.notifyOnce(own.notices)
     if own.losesUTC { observer?.note(.utcZone) }
+    if let (name, origin) = own.droppedZone, let text = droppedZones.add(try .named(name, on: site.host.disk)) {
+      try origin.warn(.differentZones, text, hint: DroppedZones.hint)
+    }
     if let (warning, origin) = own.warning { try origin.warn(warning.kind, warning.text, hint: warning.hint) }
   }
 }

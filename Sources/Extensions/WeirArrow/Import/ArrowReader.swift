@@ -33,7 +33,7 @@ package final class ArrowReader {
 
   private convenience init(_ schema: ArrowSchema, _ times: ArrowTimes?, on host: Host) throws {
     var field = try ArrowField(schema)
-    times?.apply(to: &field, column: field.name)
+    try times?.apply(to: &field, column: field.name)
     try self.init(field, on: host, noteLoss: times?.noteLoss)
   }
 
