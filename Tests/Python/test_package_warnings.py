@@ -39,6 +39,7 @@ EXAMPLES = [
     ("matrix-index", "@jit\ndef f(m, k) { r = m; r[k] = 0; return r }\nf(matrix(1 2, 3 4), ?)", [1]),
     ("time-unit", "select * from t where ts > now() - 24h and id > ?", [0]),
     ("date-unit", "delete from d.m where ts < today() - ?", [30]),
+    ("nanosecond-span", "select tmsum(nanotimestamp(ts), qty, ?) from t", [60]),
     ("hidden-variable", "city = ?; select * from t where city = city", ["a"]),
     ("integer-division", "select sum(qty > ?) / count(*) from t", [300]),
     ("integer-division*", "pow(8, ? / ?)", [1, 3]),
@@ -95,6 +96,7 @@ ELSEWHERE = "partial-checkpoint repeated-results local-engine unstored-job fewer
 ELSEWHERE += " graph-cycle changed-state unfinished-window"
 ELSEWHERE += " unrepeatable-step result-order result-loss edited-state source-gap"
 ELSEWHERE += " mixed-zones table-format row-count renamed-columns"
+ELSEWHERE += " window-alignment short-window waiting-rows idle-engine different-zones"
 ELSEWHERE += " null-integer decimal-division table-case"
 ELSEWHERE += " taken-entries owed-entries missing-member"
 

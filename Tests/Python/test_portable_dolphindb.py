@@ -203,6 +203,10 @@ RULES = {
         """k = 2; a = 1; def scaled(k, v) { return each(x -> x * k, v) }; scaled(k, 1 2); each(k -> k, 1 2)
         each(x -> exec sum(a) from table([x] as a), 1 2); each(def (x, k) { return x * k }{, k}, 1 2)""",
     ],
+    "engine-alignment": [
+        f'createTimeSeriesEngine("d", 2000, 2000, {ENGINE[:-1]}, alignToClock=true)',
+        f'createTimeSeriesEngine("e", 2000, 2000, {ENGINE[:-1]}, roundTime=true)',
+    ],
     "engine-duration": [
         f'createTimeSeriesEngine("a", 2s, 2s, {ENGINE}',
         f'createSessionWindowEngine("b", 2s, {ENGINE}',

@@ -4,6 +4,7 @@ import WeirCommandIO
 import WeirEditor
 import WeirHost
 import WeirRuntime
+import WeirStreams
 import WeirSyntax
 import WeirTables
 
@@ -103,6 +104,9 @@ final class SessionEngine: Engine, @unchecked Sendable {
   }
 
   private static let napNanoseconds: Int64 = 60_000_000_000
+
+  /// Makes `finish` warn of the stream engines that have not done their work.
+  func willEndScript() { EngineBoard.willEndScript(in: client) }
 
   func finish(isWanted: Bool) -> [ScriptFailure] {
     if isWanted { client.cancellation.reset() }

@@ -21,6 +21,7 @@ extension CommandLineTool {
     let outcome = run(unit, on: engine, into: ConsoleOutput(streams.output, view: view, notify: streams.report))
     report(outcome)
     if settings.stays, outcome.exitCode == .success, !interrupts.isEnding { stay(engine) }
+    if !settings.stays { (engine as? SessionEngine)?.willEndScript() }
     return finish(engine, after: outcome.exitCode)
   }
 
@@ -47,6 +48,7 @@ extension CommandLineTool {
       tool: self, engine: engine, editor: PlainLineEditor(streams.input), history: History(disk: host.disk, path: nil))
     let status = prompt.runEntries(of: unit, isScript: true)
     if settings.stays, status == .success, !prompt.state.hasQuit, !interrupts.isEnding { stay(engine) }
+    if !settings.stays { (engine as? SessionEngine)?.willEndScript() }
     return finish(engine, after: status)
   }
 

@@ -22,7 +22,8 @@ enum ArgumentRules {
     case "grant": return { try grantedObjects($0) }
     case "funcByName": return { try ownFunction($0) }
     default:
-      guard function.hasPrefix("create") && function.hasSuffix("Engine") || function == "addMetrics" else { return nil }
+      let isEngine: Bool = function.hasPrefix("create") && function.hasSuffix("Engine")
+      guard isEngine || function == "addMetrics" || function == "streamEngineParser" else { return nil }
       return { try windows($0) }
     }
   }
@@ -61,8 +62,14 @@ enum ArgumentRules {
   }
 
   private static func windows(_ call: borrowing Call) throws {
-    for name in ["windowSize", "step", "sessionGap", "updateTime", "forceTriggerTime", "acceptedDelay"]
-    where call.hasParameter(name) {
+    if call.hasParameter("alignToClock"), call.has(call.index(of: "alignToClock")) {
+      throw refusal("engine-alignment", "only Weir has the argument `alignToClock`")
+    }
+    let lengths: [String] = [
+      "windowSize", "step", "sessionGap", "updateTime", "forceTriggerTime", "acceptedDelay", "delayedTime",
+      "maxDelayedTime", "triggeringInterval",
+    ]
+    for name in lengths where call.hasParameter(name) && call.has(call.index(of: name)) {
       let index = call.index(of: name)
       guard call[index].durationValue != nil || call[index].vector?.type == .duration else { continue }
       throw refusal("engine-duration", "`\(name)` is a number in the unit of the time column, not a duration")

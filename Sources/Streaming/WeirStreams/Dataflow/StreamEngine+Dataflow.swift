@@ -20,7 +20,11 @@ extension StreamEngine {
   /// The engine in the graph of streams, without its targets. Unlike `status`, it does not measure the states.
   func node() throws -> StreamNode {
     var node: StreamNode = StreamNode(.engine, name, detail: engineKind.rawValue)
-    (node.rows, node.lateRows) = try hold { (rowCounts.reduce(0, +), core.droppedRowCount) }
+    try hold {
+      node.rows = rowCounts.reduce(0, +)
+      node.lateRows = core.droppedRowCount
+      if engineKind.isJoin { node.backlogRows = backlog.rowCount }
+    }
     node.checkpoints = pipelineNode.hub.monitor.withLock { pipelineNode.hub.figures(of: pipelineNode) }
     node.error = lastError.withLock { $0 }
     if let error = node.checkpoints?.status.error, !error.isEmpty { node.error = "the checkpoint failed: \(error)" }

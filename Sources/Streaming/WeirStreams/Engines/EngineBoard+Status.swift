@@ -42,6 +42,10 @@ extension EngineBoard {
     if columns.rows.contains(where: { $0.1.droppedRowCount > 0 }) {
       try columns.number("numDropped") { $0.1.droppedRowCount }
     }
+    if kind.isJoin {
+      try columns.number("numWaiting") { $0.1.backlog.rowCount }
+      try columns.number("oldestWaitingAge") { $0.1.backlog.ageMilliseconds }
+    }
     return try columns.table()
   }
 

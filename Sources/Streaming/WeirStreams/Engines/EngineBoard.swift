@@ -18,6 +18,9 @@ package final class EngineBoard: SiteService, Sendable {
   /// The stale copies of engines of Raft groups that `retire` has removed, until their successors are created.
   let retired = Mutex<[String: RetiredCopy]>([:])
 
+  /// The engines that `close` checks, with their `idleWarnings`.
+  private let reviewed = Mutex<[(engine: StreamEngine, idle: [EngineWarning?])]>([])
+
   private init(_ session: SessionContext) {
     clock = EngineClock(session.host, notify: session.site.settings.notify)
     outer = nil
@@ -143,6 +146,15 @@ package final class EngineBoard: SiteService, Sendable {
   /// An engine is to be woken earlier than before.
   package func wakeTimeChanged(of engine: any NamedEngine) { clock.wakeTimeChanged(of: engine) }
 
+  /// Makes the end of the site check the engines, after their last rows. Called when a script has run to its end; the
+  /// engines of a server or a prompt may just not have been used.
+  package static func willEndScript(in session: SessionContext) {
+    guard let board: EngineBoard = session.site.services.existing() else { return }
+    let hasStreams: Bool = session.shared.names.contains { session.shared.value($0)?.table?.kind.isStream == true }
+    let engines = board.all.map { (engine: $0, idle: $0.idleWarnings(hasStreams: hasStreams)) }
+    board.reviewed.withLock { $0 = engines }
+  }
+
   // MARK: Service
 
   package func checkRemoval(of name: String) {}
@@ -151,10 +163,15 @@ package final class EngineBoard: SiteService, Sendable {
 
   package func finish(isWanted: Bool) -> [ScriptError] {
     clock.finish()
+    if !isWanted { reviewed.withLock { $0 = [] } }
     return []
   }
 
   package func close() -> [ScriptError] {
+    var failures: [ScriptError] = []
+    for (engine, idle) in reviewed.withLock({ exchange(&$0, with: []) }) where own(engine.name) === engine {
+      do { try engine.checkAtEnd(idle: idle) } catch { failures.append(ScriptError(error, at: .none)) }
+    }
     _ = retired.withLock { exchange(&$0, with: [:]) }
     // Released after the lock, because engines may free much memory.
     let last = engines.withLock { engines in
@@ -165,6 +182,6 @@ package final class EngineBoard: SiteService, Sendable {
       clock.forget(engine)
       engine.didClose()
     }
-    return []
+    return failures
   }
 }

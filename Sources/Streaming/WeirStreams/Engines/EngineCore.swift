@@ -18,6 +18,8 @@ protocol EngineCore: AnyObject {
   var droppedRowCount: Int { get }
   /// The warning for dropped rows, if the core has another reason than their lateness.
   var dropWarning: DropWarning? { get }
+  /// Nil for a core without windows.
+  var windowFacts: WindowFacts? { get }
 
   /// Takes rows in, at least one. When it throws, the rows have changed nothing.
   /// - Parameters:
@@ -53,6 +55,7 @@ protocol EngineCore: AnyObject {
 extension EngineCore {
   var droppedRowCount: Int { 0 }
   var dropWarning: DropWarning? { nil }
+  var windowFacts: WindowFacts? { nil }
   var takesRows: Bool { false }
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome { .refused }
   func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool { false }

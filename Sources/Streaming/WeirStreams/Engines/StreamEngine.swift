@@ -31,6 +31,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     var recipe: EngineRecipe?
     /// See `EngineRecipe.definition(of:with:)`.
     var callTexts: [String] = []
+    var checks: EngineChecks?
+    /// The tables that gave the columns of the inputs.
+    var dummyTables: [WeakTable] = []
   }
 
   /// What `getStreamEngineStat` shows.
@@ -40,6 +43,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     /// Bytes of the states.
     var memoryUsed: Int?
     var droppedRowCount = 0
+    var backlog: JoinBacklog
     var checkpoints: CheckpointStatus
     var lastError = ""
   }
@@ -106,6 +110,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let nextWake = Atomic(Int64.max)
   let board: EngineBoard
   let origin: WarningOrigin
+  /// Nil when none is open.
+  var checks: EngineChecks?
+  /// See `Definition.dummyTables`.
+  let dummyTables: [WeakTable]
+  /// Whether it has got a batch that was empty or did not fit, so that the script has not forgotten to feed it.
+  let hasUncountedBatch = Atomic(false)
   /// The count of dropped rows above which there is a warning; `Int.max` after it.
   var toleratedDropCount = 0
   /// The dropped rows that a restored state has counted.
@@ -153,6 +163,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     (clock, threads) = (session.host.clock, session.host.threads)
     board = EngineBoard.of(session)
     origin = definition.origin
+    checks = definition.checks
+    dummyTables = definition.dummyTables
     rowCounts = definition.inputs.map { _ in 0 }
     singleRows = definition.inputs.map { _ in nil }
     scalarTypes = definition.inputs.map(ScalarTypes.init)
@@ -183,11 +195,14 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     try hold {
       Status(
         rowCounts: rowCounts, groupCount: core.groupCount, memoryUsed: try memoryUsed(),
-        droppedRowCount: core.droppedRowCount,
+        droppedRowCount: core.droppedRowCount, backlog: backlog,
         checkpoints: pipelineNode.hub.monitor.withLock { pipelineNode.status },
         lastError: lastError.withLock { $0 })
     }
   }
+
+  /// - Precondition: the lock is held.
+  var backlog: JoinBacklog { (core as? any WaitingJoin)?.backlog(at: clock) ?? JoinBacklog() }
 
   /// The bytes of the states as a snapshot has them.
   private func memoryUsed() throws -> Int? {
@@ -273,10 +288,14 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     try require(.insert)
     let rows: TableSnapshot
     do { rows = try self.rows(columns, of: inputs[input]) } catch {
+      hasUncountedBatch.store(true, ordering: .relaxed)
       if let rejected, writesResults { try author.acting { try rejected.writeMisfits(columns, input: input, error) } }
       throw error
     }
-    guard rows.rowCount > 0 else { return 0 }
+    guard rows.rowCount > 0 else {
+      hasUncountedBatch.store(true, ordering: .relaxed)
+      return 0
+    }
     if rows.rowCount == 1, writesResults, takesScalars, try takeScalars(of: rows, message: message) { return 1 }
     // Also before there are accounts, because a script may deny a table after its rows have come.
     lineage.absorbCurrent()
@@ -509,6 +528,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     otherwise step: (EngineResults) throws -> Void
   ) throws {
     var hasDropped = false
+    var finding: EngineWarning?
     var failure: (any Error)?
     try running(visits: needsVisit) {
       let checkpoint: Checkpoint? = origin.isFatal && rowCount > 0 && rejected == nil ? try makeCheckpoint() : nil
@@ -517,6 +537,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         if dropCount > restoredDropCount { lateRowCount.store(dropCount - restoredDropCount, ordering: .relaxed) }
         hasDropped = !origin.isFatal && dropCount > toleratedDropCount
         if hasDropped { toleratedDropCount = .max }
+        if checks != nil { finding = nextWarning(isFinal: false) }
       }
       if checkpoint == nil, try quietStep() { return nil }
       return try waits.collecting {
@@ -537,6 +558,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       }
     }
     if hasDropped { try warnOfDroppedRows() }
+    if let finding { try give(finding) }
     guard let failure else { return }
     note(failure)
     throw failure

@@ -7,7 +7,8 @@ extension StreamCatalog {
     Builtin(
       "createCrossSectionalEngine(name, [metrics], dummyTable, [outputTable], keyColumn, [triggeringPattern='perBatch'], [triggeringInterval=1000], "
         + "[useSystemTime], [timeColumn], [lastBatchOnly=false], [contextByColumn], [snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], "
-        + "[outputElapsedMicroseconds=false], [roundTime=true], [keyFilter], [updatedContextGroupsOnly=false])",
+        + "[outputElapsedMicroseconds=false], [roundTime=true], [keyFilter], [updatedContextGroupsOnly=false], "
+        + "[alignToClock=false])",
       aliases: ["createCrossSectionalAggregator"]
     ) { call in
       let shape = try call.shape("dummyTable")
@@ -60,9 +61,9 @@ extension StreamCatalog {
     case "perRow": return .row
     case "interval": return .clock(nanoseconds: call.nanoseconds(try interval(call), each: 1_000_000))
     case "dataInterval":
-      let step = try interval(call)
-      return .interval(
-        WindowDefinition.evenGrid(step, times?.type ?? .timestamp, rounds: try call.flag("roundTime", default: true)))
+      let type: ElementType = times?.type ?? .timestamp
+      let step: Int64 = call.isGiven("triggeringInterval") ? try call.length("triggeringInterval", of: type) : 1000
+      return .interval(try WindowDefinition.evenGrid(step, type, call))
     case "keyCount": return try countTrigger(call)
     default:
       throw call.invalid(

@@ -38,8 +38,8 @@ extension Call {
     definition.recipe = recipe
     for setting in kind.settings where hasParameter(setting.parameter) {
       var shown = value(of: setting)
-      if ["windowSize", "step", "sessionGap"].contains(setting.parameter), shown.durationValue != nil {
-        let type = try windowTimes(of: inputs[0])?.type ?? .timestamp
+      if ["windowSize", "step", "sessionGap", "delayedTime"].contains(setting.parameter), shown.durationValue != nil {
+        let type = try (kind.isJoin ? spanType(of: inputs[0], kind) : windowTimes(of: inputs[0])?.type) ?? .timestamp
         if let count = try units(shown, index(of: setting.parameter), of: type) { shown = .long(count) }
       }
       definition.settings[setting.column] = EmbeddedValue(shown)
@@ -53,6 +53,8 @@ extension Call {
     let made = try session.following(definition.snapshots?.rules ?? session.legacy) {
       try TrialRun.silently { try core(self) }
     }
+    definition.checks = try inputs.first.flatMap { try checks(of: made, kind, over: $0, at: span) }
+    definition.dummyTables = dummyTables()
     let engine = try StreamEngine(definition, made, in: session)
     if !handsOn { try checkOutputOrder(of: engine.core, metrics: texts, timing: isTimed ? timing : .none, at: span) }
     if isGiven("updateTime"), EngineRequest.of(name) == nil, let table = output.target?.cell.table,
@@ -64,6 +66,13 @@ extension Call {
     try recipe?.register(as: name, in: session)
     try (session.output as? any EngineObserver)?.didCreate(outline(of: engine, core), in: session)
     return .engine(engine)
+  }
+
+  /// The table that gives the columns of each input.
+  func dummyTables() -> [WeakTable] {
+    (hasParameter("leftTable") ? ["leftTable", "rightTable"] : ["dummyTable"]).map {
+      WeakTable(table: isGiven($0) ? self[index(of: $0)].table : nil)
+    }
   }
 
   /// The value of an argument as a column of `type` shows it: of several numbers the first, of others their text.
@@ -103,7 +112,9 @@ extension Call {
       .filter { hasParameter($0) && isGiven($0) }.map { "\($0)=\(codeText(self[index(of: $0)]))" }
     // A sparse engine saves the formula of each rule with its states.
     let text = kind == .sparseReactiveState ? "" : metrics
-    return ["\(kind.rawValue), layout \(StateWriter.layout)", text] + columns + options
+    // The saved windows are numbered from their origin, so another alignment would move them.
+    let alignment: [String] = (try? flag("alignToClock")) == true ? ["alignToClock"] : []
+    return ["\(kind.rawValue), layout \(StateWriter.layout)", text] + columns + options + alignment
   }
 
   /// The text of a value; that of metacode is as it was written, without its brackets.

@@ -1,5 +1,6 @@
 import WeirRunning
 import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 /// The engines that compute the stages of some metrics, one behind the other.
@@ -197,6 +198,7 @@ struct EnginePipeline {
       return .engine(first)
     }
     for index in parts.indices { try call.session.requireFree(engineName: "\(name)\(index)") }
+    let span: SourceSpan = call.span
     var output = try call.output(.none)
     let (origin, names) = (WarningOrigin(call), try call.shape("outputTable").names)
     try call.checkMetricOrder(["metrics"], into: names, count: nil, at: call.span)
@@ -205,7 +207,11 @@ struct EnginePipeline {
       var definition = StreamEngine.Definition(
         name: "\(name)\(index)", kind: part.kind, inputs: [part.input], output: output, origin: origin)
       (definition.metrics, definition.pipeline) = (part.metrics, name)
+      if part.kind == .crossSectional {
+        definition.checks = try call.checks(of: part.core, part.kind, over: parts[0].input, at: span)
+      }
       if index == 0 {
+        definition.dummyTables = call.dummyTables()
         definition.snapshots = snapshots
         snapshots?.valuesChecksum = try MetricValues(of: call, over: [part.input]).checksum
         definition.fingerprint = try StateFingerprint(

@@ -63,6 +63,14 @@ extension Call {
     return Int(value)
   }
 
+  /// A number of units of the time column above zero, or a duration; nil where it is left out.
+  func delay(_ parameter: String, _ tables: JoinTables) throws -> Int64? {
+    guard isGiven(parameter), self[index(of: parameter)].durationValue != nil else {
+      return try positiveIfGiven(parameter).map(Int64.init)
+    }
+    return try length(parameter, of: tables.timeColumn().type)
+  }
+
   /// - Throws: `.value` when the first of two arguments is given, and the second one too.
   func requireNot(_ parameter: String, with other: String) throws {
     guard isGiven(parameter) else { return }

@@ -23,7 +23,7 @@ extension StreamCatalog {
       var options = AsofJoinCore.Options(garbageSize: try call.positiveIfGiven("garbageSize") ?? 5000)
       options.sortsByTime = try call.flag("sortByTime")
       if options.sortsByTime { try call.requireNot("delayedTime", with: "sortByTime") }
-      options.delayedTime = try call.positiveIfGiven("delayedTime").map(Int64.init)
+      options.delayedTime = try call.delay("delayedTime", tables)
       return try call.makeEngine(.asofJoin, tables.shapes, timing: .elapsedAndRowsLast) { call in
         try AsofJoinCore(metrics, of: tables, options, in: call.session)
       }

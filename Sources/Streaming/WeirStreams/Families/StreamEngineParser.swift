@@ -9,7 +9,7 @@ extension StreamCatalog {
         + "[snapshotIntervalInMsgCount], [raftGroup], [filter], [keepOrder], [keyPurgeFilter], [keyPurgeFreqInSecond], [triggeringPattern='perBatch'], "
         + "[triggeringInterval=1000], [lastBatchOnly=false], [contextByColumn], [updateTime], [useWindowStartTime=false], [roundTime=true], "
         + "[forceTriggerTime], [sessionBegin], [sessionEnd], [mergeSessionEnd=false], [closed='left'], [fill='none'], [garbageSize], "
-        + "[forceTriggerSessionEndTime], [keyPurgeFreqInSec=-1])"
+        + "[forceTriggerSessionEndTime], [keyPurgeFreqInSec=-1], [alignToClock=false])"
     ) { call in
       let snapshots = try call.snapshots(of: try call.engineName() + "0")
       return try call.session.following(snapshots?.rules ?? call.session.legacy) {

@@ -40,17 +40,6 @@ extension Call {
     return count
   }
 
-  /// Gives a notice for a number of nanoseconds that is less than a millisecond: it was likely meant in milliseconds.
-  func reportShortWindow(_ parameter: String, length: Int64, of type: ElementType) {
-    let place = index(of: parameter)
-    let isDuration = (self[place].vector?.cell(at: 0) ?? self[place].copy()).durationValue != nil
-    guard type.nanosecondsPerUnit == 1, length < 1_000_000, !isDuration else { return }
-    session.site.notifyOnce([
-      "the engine `\(self[index(of: "name")].text)` has \(type.name) times, so `\(parameter)=\(length)` means "
-        + "\(length) nanoseconds; write a duration, such as `\(length)ms` or `\(length)ns`"
-    ])
-  }
-
   /// Nil where it is left out.
   /// - Parameter type: that of the time column, for a parameter that may be a duration.
   func natural(_ parameter: String, of type: ElementType? = nil) throws -> Int64? {
@@ -95,7 +84,6 @@ extension Call {
     } else {
       sizes = [try checked(try length("windowSize", of: type), place, step)]
     }
-    reportShortWindow("windowSize", length: sizes[0], of: type)
     return sizes
   }
 

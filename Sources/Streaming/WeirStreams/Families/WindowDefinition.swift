@@ -9,6 +9,8 @@ struct WindowDefinition {
   let sizes: [Int64]
   private(set) var rules: StepWindows.Rules
   private(set) var core = WindowCore.Definition()
+  /// The distance from the clock of windows that begin neither with it nor with their session; nil for none.
+  private(set) var sessionOffset: Int64?
 
   /// The type that times are computed in.
   var type: ElementType { times?.type ?? .timestamp }
@@ -19,13 +21,14 @@ struct WindowDefinition {
     let type = times?.type ?? .timestamp
     if let windows {
       (step, sizes) = try WindowDefinition.lengths(windows)
+      try NanosecondSpan(windows.length.cell, of: type)?
+        .report("`window` of `rolling`", takesDuration: false, at: call.span, in: call.session)
     } else {
       step = try call.length("step", of: type)
       sizes = try call.windowSizes(step: step, of: type)
     }
     try WindowDefinition.checkCombinations(call, type)
-    rules = StepWindows.Rules(
-      grid: WindowDefinition.evenGrid(step, type, rounds: try call.flag("roundTime", default: true)))
+    rules = StepWindows.Rules(grid: try WindowDefinition.evenGrid(step, type, call))
     rules.spans = sizes.map { [step] in $0 / step }
     core.times = times
     core.sizes = sizes
@@ -49,9 +52,16 @@ struct WindowDefinition {
     return (step, [length])
   }
 
-  static func evenGrid(_ step: Int64, _ type: ElementType, rounds: Bool) -> (Int64) -> any WindowGrid {
-    let alignment = type == .month ? 12 : WindowAlignment.size(step: step, type: type, rounds: rounds)
+  static func evenGrid(_ step: Int64, _ type: ElementType, _ call: borrowing Call) throws -> (Int64) -> any WindowGrid {
+    let alignment: Int64 = try alignment(step, type, call)
     return { EvenGrid(from: $0, step: step, alignment: alignment) }
+  }
+
+  /// The length of which the start of the first window is a multiple, by `alignToClock` and `roundTime`.
+  private static func alignment(_ step: Int64, _ type: ElementType, _ call: borrowing Call) throws -> Int64 {
+    if try call.flag("alignToClock") { return step }
+    let rounds: Bool = try call.flag("roundTime", default: true)
+    return type == .month ? 12 : WindowAlignment.size(step: step, type: type, rounds: rounds)
   }
 
   // MARK: Arguments
@@ -123,10 +133,10 @@ struct WindowDefinition {
     gridRules.mergesEnd = try call.flag("mergeSessionEnd") && !core.closesRight
     gridRules.mergesLast = try call.flag("mergeLastWindow")
     if gridRules.mergesLast { try call.refuse("mergeLastWindow", with: ["subWindow"]) }
-    if !gridRules.mergesLast {
-      gridRules.alignment = WindowAlignment.size(
-        step: step, type: type, rounds: try call.flag("roundTime", default: true))
+    if try !gridRules.mergesLast || call.flag("alignToClock") {
+      gridRules.alignment = try WindowDefinition.alignment(step, type, call)
     }
+    try checkAlignment(of: day.chains(glued: glued), dayStart: day.start, gridRules.alignment, call)
     let grid = DailyGrid(
       day.chains(glued: glued), dayStart: day.start, unitsPerDay: unitsPerDay, span: rules.spans.max() ?? 1, gridRules)
     rules.grid = { _ in grid }
@@ -138,6 +148,34 @@ struct WindowDefinition {
         (day.start + chain.parts[chain.parts.count - 1].upperBound) % unitsPerDay
       }
       core.sessionEnds = SessionEnds(ends: ends, delay: delay, type: type)
+    }
+  }
+
+  /// Refuses sessions whose windows cannot obey `alignToClock`. Without it, windows that begin with their session are
+  /// as good as those of the clock.
+  private mutating func checkAlignment(
+    of chains: [DailyGrid.Chain], dayStart: Int64, _ alignment: Int64, _ call: borrowing Call
+  ) throws {
+    guard try call.flag("alignToClock") else {
+      guard let period = try call.clockPeriod(of: type), period == step else { return }
+      for chain in chains {
+        let begin: Int64 = dayStart + chain.parts[0].lowerBound
+        let origin: Int64 = TimeGrid(step: alignment).start(before: begin)
+        guard (begin - origin) % step != 0, origin % step != 0 else { continue }
+        sessionOffset = TemporalConversion.floorModulo(origin, step)
+      }
+      return
+    }
+    let place: Int = call.index(of: "alignToClock")
+    // The sessions of each day have the same windows.
+    guard (TemporalConversion.nanosecondsPerDay / type.nanosecondsPerUnit) % step == 0 else {
+      throw call.invalid(place, "needs a `step` that divides a day when there are sessions")
+    }
+    for chain in chains {
+      for (before, after) in zip(chain.parts, chain.parts.dropFirst())
+      where (after.lowerBound - before.upperBound) % step != 0 {
+        throw call.invalid(place, "needs pauses that are multiples of `step` where `mergeSession` joins sessions")
+      }
     }
   }
 }

@@ -1,5 +1,6 @@
 import WeirRunning
 import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 // Engines that compute metrics over windows of rows.
@@ -9,7 +10,7 @@ extension StreamCatalog {
       "createTimeSeriesEngine(name, windowSize, step, metrics, dummyTable, outputTable, [timeColumn], [useSystemTime=false], [keyColumn], "
         + "[garbageSize=50000], [updateTime], [useWindowStartTime=false], [roundTime=true], [snapshotDir], [snapshotIntervalInMsgCount], [fill='none'], "
         + "[forceTriggerTime], [raftGroup], [keyPurgeFreqInSec=-1], [closed='left'], [outputElapsedMicroseconds=false], [subWindow], [parallelism=1], "
-        + "[acceptedDelay=0], [outputHandler], [msgAsTable=false])",
+        + "[acceptedDelay=0], [outputHandler], [msgAsTable=false], [alignToClock=false])",
       aliases: ["createTimeSeriesAggregator"]
     ) { call in
       let shape = try call.shape("dummyTable")
@@ -33,18 +34,24 @@ extension StreamCatalog {
         + "[updateTime], [useWindowStartTime], [roundTime=true], [snapshotDir], [snapshotIntervalInMsgCount], [fill='none'], [sessionBegin], [sessionEnd], "
         + "[mergeSessionEnd=false], [forceTriggerTime], [raftGroup], [forceTriggerSessionEndTime], [keyPurgeFreqInSec], [closed='left'], "
         + "[outputElapsedMicroseconds=false], [subWindow], [parallelism=1], [acceptedDelay=0], [outputHandler], [msgAsTable=false], [keyPurgeDaily=true], "
-        + "[mergeLastWindow=false], [mergeSession])"
+        + "[mergeLastWindow=false], [mergeSession], [alignToClock=false])"
     ) { call in
       let shape = try call.shape("dummyTable")
+      let span: SourceSpan = call.span
       return try call.makeEngine(.dailyTimeSeries, [shape], timing: .elapsed) { call in
         var definition = try WindowDefinition(call, over: shape)
         try definition.readSessions(call)
+        let name: String = try call.engineName()
+        if let offset = definition.sessionOffset, EngineRequest.of(name)?.isTrial != true {
+          let warning: EngineWarning = .misaligned(offset: offset, of: definition.type)
+          try call.session.warn(warning.kind, at: span, warning.text(of: name), hint: warning.hint)
+        }
         return try windowCore(call, definition, shape)
       }
     },
     Builtin(
       "createAnomalyDetectionEngine(name, metrics, dummyTable, outputTable, timeColumn, [keyColumn], [windowSize], [step], [garbageSize=2000], [roundTime=true], "
-        + "[snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], [anomalyDescription])"
+        + "[snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], [anomalyDescription], [alignToClock=false])"
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.anomalyDetection, [shape]) { call in try anomalyCore(call, shape) }
@@ -73,7 +80,6 @@ extension StreamCatalog {
       throw KernelError.arguments("\(call.name): `updateTime` needs `useSessionStartTime=true`")
     }
     let gap = try call.length("sessionGap", of: type)
-    call.reportShortWindow("sessionGap", length: gap, of: type)
     return try WindowCore(
       try call.windowMetrics(lengths: 1, over: shape), over: shape,
       keyColumns: try call.columns("keyColumn", of: shape),
@@ -96,7 +102,7 @@ extension StreamCatalog {
     var metrics: (any SlotMetrics)?
     if !parts.aggregates.isEmpty {
       let step = try call.length("step", of: times.type)
-      windows.grid = WindowDefinition.evenGrid(step, times.type, rounds: try call.flag("roundTime", default: true))
+      windows.grid = try WindowDefinition.evenGrid(step, times.type, call)
       windows.spans = try call.windowSizes(step: step, of: times.type).map { $0 / step }
       guard windows.spans.count == 1 else { throw call.expected(call.index(of: "windowSize"), "an integer") }
       metrics = try SlotMetricsMaker.make(

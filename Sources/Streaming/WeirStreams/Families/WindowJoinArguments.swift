@@ -4,7 +4,7 @@ import WeirTables
 extension Call {
   /// `maxDelayedTime` in the unit of the time column: 3 seconds where it is left out, one unit at least.
   func maxDelayedTime(_ tables: JoinTables) throws -> Int64 {
-    if let time = try positiveIfGiven("maxDelayedTime") { return Int64(time) }
+    if let time = try delay("maxDelayedTime", tables) { return time }
     let unit = tables.timeColumn().type.nanosecondsPerUnit
     return max(3_000_000_000 / max(unit, 1), 1)
   }

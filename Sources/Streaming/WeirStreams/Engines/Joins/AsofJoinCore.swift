@@ -8,7 +8,7 @@ import WeirTables
 ///
 /// With `delayedTime`, the results depend on the order between the inputs. While stored rows are replayed, the join
 /// therefore ignores the rows beyond a `Horizon`, as if they had not come yet.
-final class AsofJoinCore: SavedCore, OrderedJoin {
+final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   struct Options {
     /// How much later, in the unit of the time column, the next left rows of a group may be before a row waits no
     /// longer; nil where it waits for ever.
@@ -59,6 +59,8 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
   private var pollTime: Int64?
   /// The rows that have come during a replay since all queues were visited.
   private var unvisitedRowCount = 0
+  /// Nil where no row waits for ever.
+  private var watch: StallWatch?
 
   /// - Parameter tables: both with a time column.
   init(_ metrics: [CodeObject], of tables: JoinTables, _ options: Options, in session: SessionContext) throws {
@@ -70,6 +72,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
     timeouts = options.delayedTime.map {
       JoinTimeouts(nanoseconds: AsofJoinCore.patience($0, tables.timeColumn().type))
     }
+    if options.delayedTime == nil, !options.sortsByTime { watch = StallWatch(of: tables.timeColumn().type) }
     resultColumns = [tables.timeColumn()] + tables.keyColumns + self.metrics.columns
     leadingColumnCount = 1 + tables.keyColumns.count
     metricCount = self.metrics.columns.count
@@ -111,6 +114,21 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
     try results.rejected?.addLate(rows.columns, at: batch.lateRows, input: input)
     if input == 0 || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : places, clock) }
     hasOldRows = false
+    watch?.note(batch.times, input: input)
+  }
+
+  // MARK: Waiting rows
+
+  var mayStall: Bool { watch != nil }
+
+  func backlog(at clock: any Clock) -> JoinBacklog {
+    JoinBacklog(sides[0], newestRight: newestRight, of: tables.timeColumn().type)
+  }
+
+  func stallWarning(isFinal: Bool) -> EngineWarning? {
+    watch?.find(
+      in: sides, tables, newestRight: newestRight, isFinal: isFinal,
+      hint: "pass `delayedTime`, such as `delayedTime=5s`, to limit the wait")
   }
 
   // MARK: Snapshots

@@ -6,7 +6,7 @@ import WeirTables
 ///
 /// A row that finds its like is given out at once and not kept. Any other is kept for what comes by the other input,
 /// in the place of an older one with the same key and time.
-final class EquiJoinCore: SavedCore, OrderedJoin {
+final class EquiJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   struct Options {
     /// Rows may be kept up to this number, whatever their age.
     var garbageSize: Int
@@ -85,6 +85,19 @@ final class EquiJoinCore: SavedCore, OrderedJoin {
     try keep(waiting.entries, of: batch, input)
     for entry in joined.entries { caches[other].index[entry].isJoined = true }
     caches[input].newestTime = batch.times.reduce(caches[input].newestTime, max)
+  }
+
+  /// The rows of both inputs that have met no other yet.
+  func backlog(at clock: any Clock) -> JoinBacklog {
+    var (count, oldest): (Int, Int64) = (0, .max)
+    for cache in caches {
+      for entry in cache.index.entries where !entry.isJoined {
+        count += 1
+        oldest = min(oldest, entry.time)
+      }
+    }
+    let newest: Int64 = max(caches[0].newestTime, caches[1].newestTime)
+    return JoinBacklog(rowCount: count, oldest: oldest, newest: newest, of: tables.timeColumn().type)
   }
 
   // MARK: Snapshots

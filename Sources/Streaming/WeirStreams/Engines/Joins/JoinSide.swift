@@ -46,7 +46,7 @@ struct JoinSide {
 
   private var kept: KeptRows
   private(set) var queues: [Queue] = []
-  private var neededCount = 0
+  private(set) var neededCount = 0
   /// Rows that are no longer needed may stay up to this number.
   private let garbageSize: Int
 

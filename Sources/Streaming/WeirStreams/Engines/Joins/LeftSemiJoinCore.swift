@@ -6,7 +6,7 @@ import WeirTables
 ///
 /// While stored right rows are on their way, a left row with an old key would overtake one with a new key. Before a
 /// window, all left rows therefore wait for these.
-final class LeftSemiJoinCore: SavedCore, OrderedJoin {
+final class LeftSemiJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   let order = InputOrder()
   let resultColumns: [Vector]
   let metricCount: Int
@@ -21,6 +21,8 @@ final class LeftSemiJoinCore: SavedCore, OrderedJoin {
   private var isHoldingBack = false
   /// The time of the next look at a replay that holds rows back.
   private var pollTime: Int64 = 0
+  /// For each group the arrival of its first waiting row, on the monotonic clock. The rows have no time of their own.
+  private var waitingSince: [Int64] = []
 
   /// - Parameters:
   ///   - takesLatest: of several right rows with one key the latest counts, not the first.
@@ -52,7 +54,30 @@ final class LeftSemiJoinCore: SavedCore, OrderedJoin {
       isHoldingBack = true
       pollTime = clock.monotonicNanoseconds() + InputOrder.pollNanoseconds
     }
-    if input == 0 { try takeLeft(batch, results) } else { try takeRight(batch, results) }
+    resumeTimers(at: clock)
+    guard input == 0 else { return try takeRight(batch, results) }
+    var now: Int64?
+    for group in batch.groups where isHoldingBack || sides[1].queues[group].isEmpty {
+      guard sides[0].queues[group].isEmpty else { continue }
+      if now == nil { now = clock.monotonicNanoseconds() }
+      waitingSince[group] = now ?? 0
+    }
+    try takeLeft(batch, results)
+  }
+
+  // MARK: Waiting rows
+
+  /// Restored rows begin to wait anew.
+  func resumeTimers(at clock: any Clock) {
+    guard waitingSince.count < groups.count else { return }
+    waitingSince += repeatElement(clock.monotonicNanoseconds(), count: groups.count - waitingSince.count)
+  }
+
+  func backlog(at clock: any Clock) -> JoinBacklog {
+    let now: Int64 = clock.monotonicNanoseconds()
+    var oldest: Int64 = now
+    for (queue, since) in zip(sides[0].queues, waitingSince) where !queue.isEmpty { oldest = min(oldest, since) }
+    return JoinBacklog(rowCount: sides[0].neededCount, oldest: oldest, newest: now, of: .nanotime)
   }
 
   // MARK: Replays

@@ -6,7 +6,7 @@ import WeirTables
 /// Joins each left row with the right rows of its group in a window around its time.
 ///
 /// A left row waits until a right row has come that lies behind its window.
-final class WindowJoinCore: SavedCore, OrderedJoin {
+final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   enum Window {
     /// From the time of the left row, in the unit of the time column. Both ends belong to the window.
     case span(from: Int64, to: Int64)
@@ -71,6 +71,8 @@ final class WindowJoinCore: SavedCore, OrderedJoin {
   private var nextPurge = Int64.min
   /// Whether there are left rows of a former run, which begin to wait anew.
   private var hasOldRows = false
+  /// Nil where no row waits for ever.
+  private var watch: StallWatch?
 
   /// - Parameter tables: both with a time column, unless the times are those at which rows come.
   init(_ metrics: [CodeObject], of tables: JoinTables, _ options: Options, in session: SessionContext) throws {
@@ -85,6 +87,7 @@ final class WindowJoinCore: SavedCore, OrderedJoin {
     let time = options.usesSystemTime ? try Vector.empty(.timestamp) : tables.timeColumn()
     timeouts = WindowJoinCore.patience(options, time.type).map { JoinTimeouts(nanoseconds: $0) }
     let isBetweenLeftRows = if case .sincePrevious = options.window { true } else { false }
+    if isBetweenLeftRows, !options.usesSystemTime, !options.sortsByTime { watch = StallWatch(of: time.type) }
     leadingColumnCount = 1 + tables.keyColumns.count
     let isExpanded = WindowJoinCore.isExpanded(program, after: leadingColumnCount, options)
     resultColumns =
@@ -144,6 +147,23 @@ final class WindowJoinCore: SavedCore, OrderedJoin {
     if input == 0 || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : places, clock) }
     if input == 1 { purge(clock) }
     hasOldRows = false
+    watch?.note(batch.times, input: input)
+  }
+
+  // MARK: Waiting rows
+
+  var mayStall: Bool { watch != nil }
+
+  func backlog(at clock: any Clock) -> JoinBacklog {
+    let newest: Int64 = options.usesSystemTime ? clock.localNanoseconds() / 1_000_000 : newestRight
+    return JoinBacklog(sides[0], newestRight: newest, of: resultColumns[0].type)
+  }
+
+  func stallWarning(isFinal: Bool) -> EngineWarning? {
+    watch?.find(
+      in: sides, tables, newestRight: newestRight, isFinal: isFinal,
+      hint: "the window 0:0 waits without limit, whatever `maxDelayedTime` is; pass `sortByTime=true` if both inputs "
+        + "are sorted by time")
   }
 
   // MARK: Snapshots

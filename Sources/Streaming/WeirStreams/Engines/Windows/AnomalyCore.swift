@@ -62,6 +62,7 @@ final class AnomalyCore: SavedCore {
   var leadingColumnCount: Int { 1 + keyColumns.count }
   var groupCount: Int { groups.count }
   var droppedRowCount: Int { states?.windows.droppedCount ?? 0 }
+  var windowFacts: WindowFacts? { states?.windows.facts }
 
   // MARK: Snapshots
 

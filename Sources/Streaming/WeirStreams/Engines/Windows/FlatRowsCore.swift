@@ -30,6 +30,7 @@ final class FlatRowsCore: SavedCore {
   var metricCount: Int { core.metricCount }
   var groupCount: Int { core.groupCount }
   var droppedRowCount: Int { core.droppedRowCount }
+  var windowFacts: WindowFacts? { core.windowFacts }
   var usesClock: Bool { core.usesClock }
   var wakeTime: Int64? { core.wakeTime }
 

@@ -54,6 +54,8 @@ class GroupWindows {
   final var day = Int64.min
   /// Whether there are groups that were forgotten and have their number still.
   final private(set) var hasForgotten = false
+  /// See `WindowFacts`.
+  final var facts = WindowFacts()
   /// Slots that are free when the batch is done.
   private final var retired: [Int32] = []
   private final var journal: Journal?
@@ -102,6 +104,12 @@ class GroupWindows {
   final func extend(toGroup count: Int) {
     groups.extend(to: count, with: Group())
     if updateRule != nil { updates.extend(to: count, with: GroupUpdate()) }
+  }
+
+  /// Records the distance of a row from the one before it in its group.
+  final func measure(_ time: Int64, of id: Int) {
+    facts.measuredRowCount += 1
+    if groups[id].lastTime != .min { facts.gapMin = min(facts.gapMin, time.clampedDifference(groups[id].lastTime)) }
   }
 
   final func drop() -> Int32 {

@@ -16,6 +16,7 @@ final class SessionWindows: GroupWindows {
   override func slot(for time: Int64, of id: Int) -> Int32 {
     guard time != .min, time >= groups[id].lastTime else { return drop() }
     note(id)
+    measure(time, of: id)
     if time >= dueTime { closeDue(at: time) }
     if groups[id].newest != 0, time >= groups[id].lastTime + gap { close(id) }
     if groups[id].newest == 0 {

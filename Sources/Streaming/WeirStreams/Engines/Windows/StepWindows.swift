@@ -44,6 +44,7 @@ final class StepWindows: GroupWindows {
   private func makeGrid(from time: Int64) {
     grid = EngineGrid(rules.grid(time))
     (firstTime, hasGrid) = (time, true)
+    facts.origin = grid.start(of: 0)
   }
 
   override func encode(into writer: inout StateWriter) throws {
@@ -89,6 +90,7 @@ final class StepWindows: GroupWindows {
     let isLate = time < groups[id].lastTime
     guard !isLate || rules.acceptedDelay > 0 else { return drop() }
     note(id)
+    measure(time, of: id)
     let step = grid.step(at: time)
     if !isLate {
       groups[id].lastTime = time

@@ -102,6 +102,7 @@ final class WindowCore: SavedCore {
   var leadingColumnCount: Int { 1 + keyColumns.count }
   var groupCount: Int { windows.groups.count }
   var droppedRowCount: Int { windows.droppedCount }
+  var windowFacts: WindowFacts? { windows.facts }
 
   // MARK: Rows
 

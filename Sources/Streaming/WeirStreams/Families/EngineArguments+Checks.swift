@@ -1,0 +1,69 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+// The checks of the lengths of time among the arguments of an engine.
+extension Call {
+  /// The parameters that count in the unit of the time column. A `step` is not longer than its `windowSize`.
+  private static let spanParameters: [String] = [
+    "windowSize", "sessionGap", "window", "triggeringInterval", "delayedTime", "maxDelayedTime", "acceptedDelay",
+    "forceTriggerTime", "updateTime", "subWindow",
+  ]
+
+  /// The type of the times in which the lengths of an engine count; nil if it has none.
+  func spanType(of shape: TableSnapshot, _ kind: EngineKind) throws -> ElementType? {
+    if kind == .crossSectional, try string(index(of: "triggeringPattern"), default: "") != "dataInterval" { return nil }
+    if try flag("useSystemTime") { return .timestamp }
+    guard isGiven("timeColumn"), let names = try? strings(index(of: "timeColumn")) else { return nil }
+    // A join names the column of its left table first, and a window the time of day last.
+    return (kind.isJoin ? names.first : names.last).flatMap { shape.columnIndex($0) }.map { shape.columns[$0].type }
+  }
+
+  /// Warns of the lengths that are wrong whatever rows come.
+  /// - Returns: the checks that need rows; nil for none.
+  /// - Throws: `.value` when warnings are errors.
+  func checks(
+    of core: any EngineCore, _ kind: EngineKind, over shape: TableSnapshot, at span: SourceSpan
+  ) throws
+    -> EngineChecks?
+  {
+    guard Self.spanParameters.contains(where: { isGiven($0) }) || kind.isJoin, let type = try spanType(of: shape, kind)
+    else { return nil }
+    for parameter in Self.spanParameters where isGiven(parameter) {
+      guard let found = NanosecondSpan(self[index(of: parameter)], of: type) else { continue }
+      try found.report("`\(parameter)` of the engine `\(try engineName())`", at: span, in: session)
+      // The other lengths are most likely in the same unit.
+      break
+    }
+    let checks: EngineChecks = EngineChecks(type: type)
+    if let join = core as? any WaitingJoin, join.mayStall { checks.join = join }
+    guard core.windowFacts != nil else { return checks.isDone ? nil : checks }
+    if !isGiven("sessionBegin") { checks.clockPeriod = try clockPeriod(of: type) }
+    for parameter in ["windowSize", "sessionGap"] where type.nanosecondsPerUnit == 1_000_000 && isGiven(parameter) {
+      let value: Cell = self[index(of: parameter)].copy()
+      // Whole seconds show that the author knows the unit.
+      guard value.isScalar, value.elementType.isNumeric, case let length = try value.asInt64(), length % 1000 != 0,
+        try !flag("useSystemTime")
+      else { continue }
+      checks.shortWindow = (parameter, length)
+    }
+    return checks.isDone ? nil : checks
+  }
+
+  /// The length whose multiples a user expects as the starts of windows: the step if it divides a day, and a day for a
+  /// step of several. Nil for any other step, if the call has chosen with `alignToClock`, and for numbers, with which
+  /// scripts expect the windows of DolphinDB.
+  func clockPeriod(of type: ElementType) throws -> Int64? {
+    let parameter: String = hasParameter("step") ? "step" : "triggeringInterval"
+    guard hasParameter("alignToClock"), !isGiven("alignToClock"), isGiven(parameter), type.nanosecondsPerUnit > 0,
+      [parameter, "windowSize"].contains(where: { isGiven($0) && self[index(of: $0)].elementType == .duration })
+    else { return nil }
+    let (step, day): (Int64, Int64) = (try length(parameter, of: type), type.unitsPerDay)
+    return day % step == 0 ? step : step % day == 0 ? day : nil
+  }
+}
+
+extension ElementType {
+  /// - Precondition: its unit has a fixed length.
+  fileprivate var unitsPerDay: Int64 { TemporalConversion.nanosecondsPerDay / nanosecondsPerUnit }
+}
