@@ -19,7 +19,7 @@ package final class EngineBoard: SiteService, Sendable {
   let retired = Mutex<[String: RetiredCopy]>([:])
 
   /// The engines that `close` checks, with their `idleWarnings`.
-  private let reviewed = Mutex<[(engine: StreamEngine, idle: [EngineWarning?])]>([])
+  private let reviewed = Mutex<[(engine: StreamEngine, idle: [EngineWarning?], hasStreams: Bool)]>([])
 
   private init(_ session: SessionContext) {
     clock = EngineClock(session.host, notify: session.site.settings.notify)
@@ -151,7 +151,7 @@ package final class EngineBoard: SiteService, Sendable {
   package static func willEndScript(in session: SessionContext) {
     guard let board: EngineBoard = session.site.services.existing() else { return }
     let hasStreams: Bool = session.shared.names.contains { session.shared.value($0)?.table?.kind.isStream == true }
-    let engines = board.all.map { (engine: $0, idle: $0.idleWarnings(hasStreams: hasStreams)) }
+    let engines = board.all.map { (engine: $0, idle: $0.idleWarnings(), hasStreams: hasStreams) }
     board.reviewed.withLock { $0 = engines }
   }
 
@@ -169,8 +169,10 @@ package final class EngineBoard: SiteService, Sendable {
 
   package func close() -> [ScriptError] {
     var failures: [ScriptError] = []
-    for (engine, idle) in reviewed.withLock({ exchange(&$0, with: []) }) where own(engine.name) === engine {
-      do { try engine.checkAtEnd(idle: idle) } catch { failures.append(ScriptError(error, at: .none)) }
+    for (engine, idle, hasStreams) in reviewed.withLock({ exchange(&$0, with: []) }) where own(engine.name) === engine {
+      do { try engine.checkAtEnd(idle: idle, hasStreams: hasStreams) } catch {
+        failures.append(ScriptError(error, at: .none))
+      }
     }
     _ = retired.withLock { exchange(&$0, with: [:]) }
     // Released after the lock, because engines may free much memory.

@@ -32,8 +32,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     /// See `EngineRecipe.definition(of:with:)`.
     var callTexts: [String] = []
     var checks: EngineChecks?
-    /// The tables that gave the columns of the inputs.
-    var dummyTables: [WeakTable] = []
   }
 
   /// What `getStreamEngineStat` shows.
@@ -112,8 +110,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let origin: WarningOrigin
   /// Nil when none is open.
   var checks: EngineChecks?
-  /// See `Definition.dummyTables`.
-  let dummyTables: [WeakTable]
   /// Whether it has got a batch that was empty or did not fit, so that the script has not forgotten to feed it.
   let hasUncountedBatch = Atomic(false)
   /// The count of dropped rows above which there is a warning; `Int.max` after it.
@@ -164,7 +160,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     board = EngineBoard.of(session)
     origin = definition.origin
     checks = definition.checks
-    dummyTables = definition.dummyTables
     rowCounts = definition.inputs.map { _ in 0 }
     singleRows = definition.inputs.map { _ in nil }
     scalarTypes = definition.inputs.map(ScalarTypes.init)

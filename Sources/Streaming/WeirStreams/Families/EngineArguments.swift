@@ -54,7 +54,6 @@ extension Call {
       try TrialRun.silently { try core(self) }
     }
     definition.checks = try inputs.first.flatMap { try checks(of: made, kind, over: $0, at: span) }
-    definition.dummyTables = dummyTables()
     let engine = try StreamEngine(definition, made, in: session)
     if !handsOn { try checkOutputOrder(of: engine.core, metrics: texts, timing: isTimed ? timing : .none, at: span) }
     if isGiven("updateTime"), EngineRequest.of(name) == nil, let table = output.target?.cell.table,
@@ -66,13 +65,6 @@ extension Call {
     try recipe?.register(as: name, in: session)
     try (session.output as? any EngineObserver)?.didCreate(outline(of: engine, core), in: session)
     return .engine(engine)
-  }
-
-  /// The table that gives the columns of each input.
-  func dummyTables() -> [WeakTable] {
-    (hasParameter("leftTable") ? ["leftTable", "rightTable"] : ["dummyTable"]).map {
-      WeakTable(table: isGiven($0) ? self[index(of: $0)].table : nil)
-    }
   }
 
   /// The value of an argument as a column of `type` shows it: of several numbers the first, of others their text.

@@ -211,7 +211,6 @@ struct EnginePipeline {
         definition.checks = try call.checks(of: part.core, part.kind, over: parts[0].input, at: span)
       }
       if index == 0 {
-        definition.dummyTables = call.dummyTables()
         definition.snapshots = snapshots
         snapshots?.valuesChecksum = try MetricValues(of: call, over: [part.input]).checksum
         definition.fingerprint = try StateFingerprint(

@@ -21,18 +21,16 @@ extension StreamEngine {
 
   /// The warning for each input, should it still have no row when the script has ended; nil where that is no mistake.
   /// It needs the subscriptions, which end before the engines do.
-  /// - Parameter hasStreams: whether the script has a stream table, which the engine could have read.
-  func idleWarnings(hasStreams: Bool) -> [EngineWarning?] {
+  func idleWarnings() -> [EngineWarning?] {
     // A graph connects its own steps, and the engines of a group wait for the lead.
     guard pipelineNode.owner == nil, recipe == nil else { return [] }
     let hub: StreamHub = pipelineNode.hub
     let edges: [DataflowGraph.Edge] = hub.monitor.withLock { hub.dataflow.edges(to: pipelineNode) }
-    return dummyTables.indices.map { input in
+    return (0..<(engineKind.isJoin ? 2 : 1)).map { input in
       let predicate: String =
         "has got no row" + (engineKind.isJoin ? " on its \(input == 0 ? "left" : "right") input" : "")
       let feeds: [DataflowGraph.Edge] = edges.filter { $0.target.port ?? input == input }
       guard !feeds.isEmpty else {
-        guard hasStreams || dummyTables[input].table?.snapshot.rowCount ?? 0 > 0 else { return nil }
         return EngineWarning(
           kind: .idleEngine, predicate: predicate + ", and nothing feeds it",
           hint: "subscribe it to a stream table with `subscribeTable`, or append rows to it")
@@ -45,13 +43,15 @@ extension StreamEngine {
   }
 
   /// Gives the warnings that are due when no more rows will come.
-  /// - Parameter idle: the result of `idleWarnings`.
+  /// - Parameters:
+  ///   - idle: the result of `idleWarnings`.
+  ///   - hasStreams: whether the script has a stream table. Without one it may only try the definition of an engine.
   /// - Throws: `.value` when warnings are errors.
-  func checkAtEnd(idle: [EngineWarning?]) throws {
+  func checkAtEnd(idle: [EngineWarning?], hasStreams: Bool) throws {
     let (counts, isWaiting): ([Int], Bool) = try hold { (rowCounts, backlog.rowCount > 0) }
     let wasFed: Bool = hasUncountedBatch.load(ordering: .relaxed) || lastError.withLock { !$0.isEmpty }
     // A lookup join needs no right row.
-    if !wasFed, counts.allSatisfy({ $0 == 0 }) || isWaiting {
+    if !wasFed, hasStreams && counts.allSatisfy({ $0 == 0 }) || isWaiting {
       for (count, warning) in zip(counts, idle) where count == 0 { if let warning { return try give(warning) } }
     }
     if let warning = try hold({ nextWarning(isFinal: true) }) { try give(warning) }
@@ -63,9 +63,4 @@ extension Subscription {
   fileprivate var hasMissedAllRows: Bool {
     !hasDurableSource && remote == nil && table.endOffset > 0 && progress.first == table.endOffset
   }
-}
-
-/// A table that is known without being kept alive.
-struct WeakTable {
-  weak var table: Table?
 }
