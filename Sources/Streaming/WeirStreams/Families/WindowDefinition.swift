@@ -133,9 +133,9 @@ struct WindowDefinition {
     gridRules.mergesEnd = try call.flag("mergeSessionEnd") && !core.closesRight
     gridRules.mergesLast = try call.flag("mergeLastWindow")
     if gridRules.mergesLast { try call.refuse("mergeLastWindow", with: ["subWindow"]) }
-    if try !gridRules.mergesLast || call.flag("alignToClock") {
-      gridRules.alignment = try WindowDefinition.alignment(step, type, call)
-    }
+    let followsClock: Bool = try call.flag("alignToClock")
+    if !gridRules.mergesLast || followsClock { gridRules.alignment = try WindowDefinition.alignment(step, type, call) }
+    gridRules.showsUncutEnds = try followsClock && call.flag("useWindowStartTime")
     try checkAlignment(of: day.chains(glued: glued), dayStart: day.start, gridRules.alignment, call)
     let grid = DailyGrid(
       day.chains(glued: glued), dayStart: day.start, unitsPerDay: unitsPerDay, span: rules.spans.max() ?? 1, gridRules)

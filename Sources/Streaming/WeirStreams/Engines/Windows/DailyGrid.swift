@@ -19,6 +19,8 @@ struct DailyGrid: WindowGrid {
     var mergesEnd = false
     /// Whether a last step that is cut belongs to the one before.
     var mergesLast = false
+    /// Whether a step that is cut shows the end that it would have had, from which results count back to its start.
+    var showsUncutEnds = false
   }
 
   /// The steps of one chain.
@@ -133,8 +135,9 @@ struct DailyGrid: WindowGrid {
   func shownEnd(of window: Int64) -> Int64 {
     let place = place(of: window)
     let session = sessions[place.session]
-    let elapsed = min(session.start + (place.index + 1) * rules.length, session.duration)
-    return place.day * unitsPerDay + dayStart + DailyGrid.clock(elapsed, session)
+    let elapsed: Int64 = session.start + (place.index + 1) * rules.length
+    let cut: Int64 = rules.showsUncutEnds ? max(elapsed - session.duration, 0) : 0
+    return place.day * unitsPerDay + dayStart + DailyGrid.clock(elapsed, session) + cut
   }
 
   /// The time of day at which so much of a session has gone by.
