@@ -126,7 +126,8 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   }
 
   func stallWarning(isFinal: Bool) -> EngineWarning? {
-    watch?.find(
+    guard isFinal || watch?.isDue == true else { return nil }
+    return watch?.find(
       in: sides, tables, newestRight: newestRight, isFinal: isFinal,
       hint: "pass `delayedTime`, such as `delayedTime=5s`, to limit the wait")
   }

@@ -3,7 +3,7 @@ import WeirTables
 /// Finds a key whose left rows the right input has left far behind, in a join with a queue for each key.
 ///
 ///     watch.note(batch.times, input: input)
-///     let warning = watch.find(in: sides, tables, newestRight: newestRight, isFinal: false, hint: hint)
+///     if watch.isDue { warning = watch.find(in: sides, tables, newestRight: newestRight, isFinal: false, hint: hint) }
 struct StallWatch {
   /// The lag that is far for a key without any right row, and for a key whose right rows have stopped.
   private static let farMinutes: (unseen: Int, seen: Int) = (5, 30)
@@ -16,6 +16,13 @@ struct StallWatch {
   private var nextMark: Int64 = .min
   /// The rows that have come since all keys were visited.
   private var unvisitedRowCount: Int = 0
+  /// The number of keys at that visit.
+  private var keyCount: Int = 0
+  /// Whether the right input has passed a mark since then, or a left row has come that is far behind it.
+  private var hasNews: Bool = false
+
+  /// Whether a visit of all keys is worth its time. Small batches share one.
+  var isDue: Bool { hasNews && unvisitedRowCount * 16 >= keyCount }
 
   init(of type: ElementType) {
     minute = type.nanosecondsPerUnit > 0 ? max(60_000_000_000 / type.nanosecondsPerUnit, 1) : 1
@@ -24,11 +31,16 @@ struct StallWatch {
   /// Records a batch.
   mutating func note(_ times: [Int64], input: Int) {
     unvisitedRowCount += times.count
-    guard input == 1 else { return }
+    guard input == 1 else {
+      let bound: Int64 = nextMark.clampedDifference(minute * Int64(Self.farMinutes.unseen))
+      for time in times where time < bound { hasNews = true }
+      return
+    }
     for time in times where time >= nextMark {
       if marks.count > Self.farMinutes.seen { marks.removeFirst() }
       marks.append(time)
       nextMark = time.clampedSum(minute)
+      hasNews = true
     }
   }
 
@@ -39,9 +51,7 @@ struct StallWatch {
   )
     -> EngineWarning?
   {
-    // Small batches share a visit of all keys.
-    guard isFinal || unvisitedRowCount * 16 >= sides[0].queues.count else { return nil }
-    unvisitedRowCount = 0
+    (unvisitedRowCount, keyCount, hasNews) = (0, sides[0].queues.count, false)
     let unseenBound: Int64 = newestRight.clampedDifference(minute * Int64(Self.farMinutes.unseen))
     var seenBound: Int64 = marks.count > Self.farMinutes.seen ? marks[0] : .min
     if isFinal { seenBound = newestRight.clampedDifference(minute * Int64(Self.farMinutes.seen)) }

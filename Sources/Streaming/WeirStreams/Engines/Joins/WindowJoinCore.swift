@@ -160,7 +160,8 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   }
 
   func stallWarning(isFinal: Bool) -> EngineWarning? {
-    watch?.find(
+    guard isFinal || watch?.isDue == true else { return nil }
+    return watch?.find(
       in: sides, tables, newestRight: newestRight, isFinal: isFinal,
       hint: "the window 0:0 waits without limit, whatever `maxDelayedTime` is; pass `sortByTime=true` if both inputs "
         + "are sorted by time")
