@@ -95,6 +95,8 @@ def test_a_snapshot_resumes_only_with_its_alignment(tmp_path: Path) -> None:
     [
         bars("60"),
         "t = t[0:3]\n" + bars("3600"),
+        "out[`most] = int(out.total)\n"
+        "e = createTimeSeriesEngine(`e, [60, 300], 60, [<sum(qty)>, <max(qty)>], t, out, `time).append!(t)",
         "e = createSessionWindowEngine(`e, 30, <sum(qty)>, t, out, `time)\n"
         "for (i in 0..11) n = e.tableInsert(t[i:(i + 1)])",
     ],
@@ -172,6 +174,8 @@ NO_QUOTES = "appendForJoin(e, true, ticks(`A`X, day, 40)); appendForJoin(e, fals
         "appendForJoin(e, false, ticks(`A, day, 41)); appendForJoin(e, true, ticks(`A`X, day, 40))",
         "appendForJoin(e, false, ticks(`X, day, 1).append!(ticks(`A, day, 99)))\n"
         "appendForJoin(e, true, ticks(`X, day, 20))",
+        "appendForJoin(e, true, ticks(`X, day, 20))\n"
+        "for (i in 0..40) appendForJoin(e, false, ticks(`A, day + 10 * i, 1))",
     ],
 )
 def test_a_join_names_the_key_whose_rows_wait(tmp_path: Path, feed: str) -> None:
@@ -199,6 +203,7 @@ def test_rows_that_will_be_released_are_quiet(tmp_path: Path, options: str, feed
 STREAM = """share streamTable(1:0, `time`qty, [TIMESTAMP, INT]) as ticks
 e = createTimeSeriesEngine(`e, 1m, 1m, <sum(qty)>, ticks, table(1:0, `time`total, [TIMESTAMP, LONG]), `time)
 """
+UNSHARED = STREAM.replace("share streamTable", "ticks = {}").replace(" as ticks", "")
 INSERT = "insert into ticks values (now(), 1)\n"
 SUBSCRIBE = "topic = subscribeTable(tableName=`ticks, handler=e, msgAsTable=true{})\n"
 
@@ -207,6 +212,9 @@ SUBSCRIBE = "topic = subscribeTable(tableName=`ticks, handler=e, msgAsTable=true
     ("script", "text"),
     [
         (STREAM + INSERT, "has got no row, and nothing feeds it"),
+        (UNSHARED.format("streamTable") + INSERT, "nothing feeds it"),
+        (UNSHARED.format("table") + INSERT, "nothing feeds it"),
+        (UNSHARED.format("table"), None),
         (STREAM + INSERT + SUBSCRIBE.format(""), "pass `offset=0`"),
         (ASOF % "" + "appendForJoin(e, true, t)", "has got no row on its right input"),
         (STREAM + SUBSCRIBE.format(""), None),

@@ -19,7 +19,7 @@ package final class EngineBoard: SiteService, Sendable {
   let retired = Mutex<[String: RetiredCopy]>([:])
 
   /// The engines that `close` checks, with their `idleWarnings`.
-  private let reviewed = Mutex<[(engine: StreamEngine, idle: [EngineWarning?], hasStreams: Bool)]>([])
+  private let reviewed = Mutex<[(engine: StreamEngine, idle: [EngineWarning?], hasSource: Bool)]>([])
 
   private init(_ session: SessionContext) {
     clock = EngineClock(session.host, notify: session.site.settings.notify)
@@ -151,7 +151,12 @@ package final class EngineBoard: SiteService, Sendable {
   package static func willEndScript(in session: SessionContext) {
     guard let board: EngineBoard = session.site.services.existing() else { return }
     let hasStreams: Bool = session.shared.names.contains { session.shared.value($0)?.table?.kind.isStream == true }
-    let engines = board.all.map { (engine: $0, idle: $0.idleWarnings(), hasStreams: hasStreams) }
+    let tables: [Table] = session.globals.names.compactMap { session.globals.value($0)?.table }
+    let hasFilledStreams: Bool = tables.contains { $0.kind.isStream && $0.unnotedSnapshot.rowCount > 0 }
+    let engines = board.all.map { engine in
+      let hasGrown: Bool = tables.contains { engine.dummyTable?.hasGrown(as: $0) == true }
+      return (engine: engine, idle: engine.idleWarnings(), hasSource: hasStreams || hasFilledStreams || hasGrown)
+    }
     board.reviewed.withLock { $0 = engines }
   }
 
@@ -169,8 +174,8 @@ package final class EngineBoard: SiteService, Sendable {
 
   package func close() -> [ScriptError] {
     var failures: [ScriptError] = []
-    for (engine, idle, hasStreams) in reviewed.withLock({ exchange(&$0, with: []) }) where own(engine.name) === engine {
-      do { try engine.checkAtEnd(idle: idle, hasStreams: hasStreams) } catch {
+    for (engine, idle, hasSource) in reviewed.withLock({ exchange(&$0, with: []) }) where own(engine.name) === engine {
+      do { try engine.checkAtEnd(idle: idle, hasSource: hasSource) } catch {
         failures.append(ScriptError(error, at: .none))
       }
     }

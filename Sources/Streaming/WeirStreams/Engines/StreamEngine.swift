@@ -32,6 +32,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     /// See `EngineRecipe.definition(of:with:)`.
     var callTexts: [String] = []
     var checks: EngineChecks?
+    var dummyTable: DummyTable?
   }
 
   /// What `getStreamEngineStat` shows.
@@ -110,6 +111,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let origin: WarningOrigin
   /// Nil when none is open.
   var checks: EngineChecks?
+  let dummyTable: DummyTable?
   /// Whether it has got a batch that was empty or did not fit, so that the script has not forgotten to feed it.
   let hasUncountedBatch = Atomic(false)
   /// The count of dropped rows above which there is a warning; `Int.max` after it.
@@ -159,7 +161,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     (clock, threads) = (session.host.clock, session.host.threads)
     board = EngineBoard.of(session)
     origin = definition.origin
-    checks = definition.checks
+    (checks, dummyTable) = (definition.checks, definition.dummyTable)
     rowCounts = definition.inputs.map { _ in 0 }
     singleRows = definition.inputs.map { _ in nil }
     scalarTypes = definition.inputs.map(ScalarTypes.init)

@@ -41,10 +41,13 @@ extension Call {
     if !isGiven("sessionBegin") { checks.clockPeriod = try clockPeriod(of: type) }
     for parameter in ["windowSize", "sessionGap"] where type.nanosecondsPerUnit == 1_000_000 && isGiven(parameter) {
       let value: Cell = self[index(of: parameter)].copy()
+      var length: Int64 = 0
+      for place in 0..<(value.vector?.count ?? 1) {
+        let size: Cell = value.vector?.cell(at: place) ?? value.copy()
+        if size.elementType.isNumeric { length = max(length, try size.asInt64()) }
+      }
       // Whole seconds show that the author knows the unit.
-      guard value.isScalar, value.elementType.isNumeric, case let length = try value.asInt64(), length % 1000 != 0,
-        try !flag("useSystemTime")
-      else { continue }
+      guard length % 1000 != 0, try !flag("useSystemTime") else { continue }
       checks.shortWindow = (parameter, length)
     }
     return checks.isDone ? nil : checks

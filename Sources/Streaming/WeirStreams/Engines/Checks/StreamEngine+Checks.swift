@@ -45,16 +45,30 @@ extension StreamEngine {
   /// Gives the warnings that are due when no more rows will come.
   /// - Parameters:
   ///   - idle: the result of `idleWarnings`.
-  ///   - hasStreams: whether the script has a stream table. Without one it may only try the definition of an engine.
+  ///   - hasSource: whether the script has a table that is meant for it. Otherwise it may only try the definition.
   /// - Throws: `.value` when warnings are errors.
-  func checkAtEnd(idle: [EngineWarning?], hasStreams: Bool) throws {
+  func checkAtEnd(idle: [EngineWarning?], hasSource: Bool) throws {
     let (counts, isWaiting): ([Int], Bool) = try hold { (rowCounts, backlog.rowCount > 0) }
     let wasFed: Bool = hasUncountedBatch.load(ordering: .relaxed) || lastError.withLock { !$0.isEmpty }
     // A lookup join needs no right row.
-    if !wasFed, hasStreams && counts.allSatisfy({ $0 == 0 }) || isWaiting {
+    if !wasFed, hasSource && counts.allSatisfy({ $0 == 0 }) || isWaiting {
       for (count, warning) in zip(counts, idle) where count == 0 { if let warning { return try give(warning) } }
     }
     if let warning = try hold({ nextWarning(isFinal: true) }) { try give(warning) }
+  }
+}
+
+/// The table that gave an engine its columns, which a new user may take for its input. A weak reference would slow
+/// down every use of that table.
+struct DummyTable {
+  private let identity: ObjectIdentifier
+  private let rowCount: Int
+
+  init(_ table: Table) { (identity, rowCount) = (ObjectIdentifier(table), table.unnotedSnapshot.rowCount) }
+
+  /// Whether `table` is this one, and has got rows since the engine was created.
+  func hasGrown(as table: Table) -> Bool {
+    ObjectIdentifier(table) == identity && table.unnotedSnapshot.rowCount > rowCount
   }
 }
 
