@@ -47,7 +47,9 @@ extension WindowStreamCore {
     let late: LateEffect? = lateEffect(of: input, from: earliest)
     guard let effect = late ?? tieEffect(from: earliest, limit) else { return (input, nil) }
     let isPlain = effect == .values && gaps == nil
-    guard !isPlain || earliest < expiry + reach else { return (input, nil) }
+    // The rows from before the stream that a late row brings along also lie in earlier windows.
+    let isNear: Bool = (stored?.firstRecalledTick(byRowAt: earliest) ?? earliest) < expiry + reach
+    guard !isPlain || isNear else { return (input, nil) }
     collectChanges()
     var known: [Int: FinalBounds] = [:]
     func bounds(_ partition: Int) -> FinalBounds {
@@ -94,7 +96,7 @@ extension WindowStreamCore {
     let ignored = try part(isFinal: true)
     let isIgnoring = ignored.earliestTick < .max
     let hasFinal = known.keys.contains { $0 >= 0 && book.firstTick(in: $0) ?? .max < expiry + reach }
-    guard isIgnoring || hasFinal || earliest < expiry + reach else { return (input, nil) }
+    guard isIgnoring || hasFinal || isNear else { return (input, nil) }
     var final = FinalWindows(new: bounds(-1).start, knownCount: book.keys.count)
     if isPlain { final.others = finalBounds(in: -1, expiry: expiry).start }
     for (partition, found) in known where partition >= 0 {
