@@ -8,6 +8,9 @@ from process import Process
 from running import seeds
 
 FIRST, ROUNDS, TABLES = 1_700_000_000_000, 120, 4
+# The simulated clock stands still, so a change of `keep` lets the rows before an exact time expire.
+NOW = FIRST + 2 * 86_400_000
+CLOCK = ("--simulate-at", str(NOW))
 SCHEMA = """create database results; create database d; use d;
 create stable m (ts timestamp, s int, v int, w varchar(8)) tags (g int);"""
 ITEMS = ["count(*) n, avg(v * 0.25) a, first(w) b, max(v) c", "count(v) n, stddev(v) a", "min(v) a, w, ts picked"]
@@ -20,6 +23,8 @@ WINDOWS = [
     ("interval(20s) fill(prev)", "interval(20s) sliding(20s)", False),
     ("interval(20s) fill(linear)", "count_window(3, 1)", False),
     ("session(ts, 12s)", "session(ts, 12s)", False),
+    ("count_window(3)", "count_window(3)", True),
+    ("count_window(5, 2)", "count_window(5, 2)", True),
     ("state_window(s)", "state_window(s)", True),
     ("event_window start with s = 1 end with s = 2", "event_window(start with s = 1 end with s = 2)", True),
 ]
@@ -35,17 +40,19 @@ def stream(chance: random.Random, name: str) -> str:
     older, newer, by_table = chance.choice(WINDOWS)
     partition = "partition by tbname" if by_table else chance.choice(PARTITIONS)
     items = chance.choice(ITEMS[:2] if "fill" in older else ITEMS)
-    if chance.random() < 0.3:
+    if chance.random() < (0.7 if "count" in older else 0.3):
         partition = "partition by tbname" if "count" in newer or partition.endswith(" s") else partition
         options = chance.choice(["delete_recalc", "watermark(15s)", "event_type(window_open|window_close)"])
+        options += chance.choice(["", "", "|pre_filter(v > 10)"])
         return (
             f"create stream {name} {newer} from m {partition} stream_options({options}) into results.{name} as "
             f"select _twstart t, _twend last_t, {ITEMS[0]} from %%trows"
         )
     items = "count(*) n, avg(v) a" if "fill" in older else items
+    expired = "1 watermark 1s" if "count" in older else chance.randrange(2)
     return (
         f"create stream {name} trigger {chance.choice(['at_once', 'window_close'])} ignore expired "
-        f"{chance.randrange(2)} ignore update {chance.randrange(2)} into results.{name} as select _wstart t, {items} "
+        f"{expired} ignore update {chance.randrange(2)} into results.{name} as select _wstart t, {items} "
         f"from m {chance.choice(['', 'where v > 10'])} {partition} {older}"
     )
 
@@ -63,13 +70,15 @@ def rows(chance: random.Random, table: int, rounds) -> str:
 def change(chance: random.Random, ends: list[int], is_virtual: bool) -> str:
     table, some = chance.randrange(TABLES), chance.randrange(-20, ROUNDS)
     late = chance.sample(range(-20, ROUNDS), chance.randint(1, 3))
-    kind = chance.choice(["late", "late", "backlog", "backlog", "mixed", "delete", "tag"])
+    kind = chance.choice(["late", "late", "backlog", "backlog", "mixed", "delete", "tag", "span", "tag"])
+    if kind == "span":
+        return "insert into " + rows(chance, table, range(some, some + 60, chance.choice([1, 2, 7])))
     if kind == "late":
         return "insert into " + rows(chance, table, late)
     if kind == "delete":
         first, name = FIRST + some * 10_000, chance.choice([f"c{table}", "m"])
-        return f"delete from {name} where ts between {first} and {first + chance.choice([9, 50_000])};"
-    if kind == "tag" and chance.random() < 0.4:
+        return f"delete from {name} where ts between {first} and {first + chance.choice([9, 50_000, 700_000])};"
+    if kind == "tag" and chance.random() < 0.7:
         if is_virtual:
             return f"alter vtable v{table} " + chance.choice(
                 ["set tag g = 2", f"alter column v set c{some % TABLES}.v"]
@@ -91,11 +100,16 @@ def test_evicted_windows_change_as_those_in_memory(seed):
             for n in range(TABLES)
         )
     ends = [ROUNDS, 0, ROUNDS, 40]
-    with Process() as plain, Process(environment={"WEIR_EXECUTION_MODE": "eager"}) as flushed:
+    with Process(options=CLOCK) as plain, Process({}, {"WEIR_EXECUTION_MODE": "eager"}, CLOCK) as flushed:
+        # Half of the streams are created over stored rows, which they do not count.
+        earlier = "insert into " + rows(chance, 0, range(-20, 30)) + " " + rows(chance, 3, range(10))
         statements = [SCHEMA + tables, *(stream(chance, name) for name in names)]
+        statements.insert(4, earlier)
         if is_virtual:
             statements = [text.replace(" from m ", " from vm ") for text in statements]
-        statements += ["insert into " + rows(chance, table, range(end)) for table, end in enumerate(ends) if end]
+        statements += [
+            "insert into " + rows(chance, table, range(end // 5, end)) for table, end in enumerate(ends) if end
+        ]
         for weir in (plain, flushed):
             assert not weir.run(statements[0])[0].error
         statements = statements[1:]
@@ -110,6 +124,10 @@ def test_evicted_windows_change_as_those_in_memory(seed):
             if step == 0 or chance.random() < 0.5:
                 run(flushed, "flush database d")
             statements = [change(chance, ends, is_virtual) for _ in range(chance.randint(1, 3))]
+            if seed % 2 and step % 4 == 1:
+                statements.insert(
+                    0, f"alter database d keep {(NOW - FIRST) // 1000 - 50 * step - chance.randrange(90)}s"
+                )
             if chance.random() < 0.15:
                 for weir in (plain, flushed):
                     run(weir, statements[0])

@@ -143,7 +143,9 @@ struct EventFinder {
     let firstWritable = core.firstWritableStart(in: partition)
     let firstStart = max(core.states[partition].horizon?.firstStart ?? .min, firstWritable)
     let kept = core.states[partition].startsOfKeptResults
-    for start in changedStarts where start >= firstStart && !core.states[partition].opened.contains(start) {
+    let end: Int64 = core.firstWithheldStart(in: partition) ?? .max
+    for start in changedStarts
+    where start >= firstStart && start < end && !core.states[partition].opened.contains(start) {
       guard let place = openingPlace(at: start) else { continue }
       let window = window(place)
       guard rules.opensAtOnce ? !window.isLeftOut : core.query.program.qualifies(window) else { continue }

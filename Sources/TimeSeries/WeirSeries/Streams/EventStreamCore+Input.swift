@@ -37,29 +37,19 @@ extension EventStreamCore {
     var isBatched = windows != nil && plan.isTriggerRowWise
     if isBatched, let filter = windows?.query.filter {
       let tick = plan.clock.precision.ticks(ofNanoseconds: now)
-      isBatched = try isolatedError { try rows.applyFilter(filter, now: tick) } == nil
+      isBatched = try IncompleteState.isolating { try rows.applyFilter(filter, now: tick) } == nil
     }
     var order = eventOrder(of: rows)
     var batch: (partitions: [Int], changes: [WindowID]) = ([], [])
     if isBatched {
-      isBatched = try isolatedError { batch = try takeBatch(rows, besides: &singles.partitions, now) } == nil
+      isBatched =
+        try IncompleteState.isolating { batch = try takeBatch(rows, besides: &singles.partitions, now) } == nil
     }
     // After an error each partition computes its own rows, and the one that has the error reports it.
     if !isBatched { singles.partitions.formUnion(rows.partitions.lazy.map { Int($0) }) }
     singles.inserted = try rows.indices(of: singles.partitions)
     try takeSteps(batch.partitions, changes: batch.changes[...], singles, &order, now)
     try finishStep()
-  }
-
-  /// Runs some work, and returns an error that leaves the other partitions able to go on.
-  /// - Throws: the errors that suspend the stream.
-  private func isolatedError(of work: () throws -> Void) throws -> (any Error)? {
-    do { try work() } catch {
-      let kind = ScriptError(error, at: .none).kind
-      if error is IncompleteState || kind == .memory || kind == .interrupted { throw error }
-      return error
-    }
-    return nil
   }
 
   /// Finds the partitions with deleted or replaced rows.
@@ -115,7 +105,7 @@ extension EventStreamCore {
     var (draft, changes) = (EventDraft(), changes)
     var firstError: (any Error)?
     func attempt(_ work: () throws -> Void) throws {
-      if let error = try isolatedError(of: work), firstError == nil { firstError = error }
+      if let error = try IncompleteState.isolating(work), firstError == nil { firstError = error }
     }
     for (index, number) in numbers.enumerated() {
       try Interruption.check(atRow: index + 1)
@@ -145,16 +135,7 @@ extension EventStreamCore {
     let group = groups[number]
     if let windows {
       return try windows.selecting(number) {
-        var input = try withoutExpired(input, group, now)
-        if input.deleted == nil || plan.options.countsDeleted {
-          input = try windows.takeDistantRows(of: input, now: now) { part in
-            _ = try apply(part, to: windows, in: number, now)
-            draft.append(try EventFinder(windows, rules).takeOccasions(), in: number)
-          }
-        }
-        let hasRows = try apply(input, to: windows, in: number, now)
-        // Whether a delete still finds the rows of final windows depends on a flush.
-        if hasRows || input.deleted == nil { try EventFinder(windows, rules).findEvents(&draft) }
+        try take(try withoutExpired(input, group, now), into: windows, &draft, now)
       }
     }
     let input = try withoutExpired(input, group, now)
@@ -181,13 +162,36 @@ extension EventStreamCore {
     return rest
   }
 
-  /// - Returns: whether the input has a row outside of final windows.
-  private func apply(_ input: StreamInput, to windows: WindowStreamCore, in number: Int, _ now: Int64) throws -> Bool {
+  /// Takes in any input of the selected partition.
+  private func take(
+    _ input: StreamInput, into windows: WindowStreamCore, _ draft: inout EventDraft, _ now: Int64
+  ) throws {
+    let number: Int = windows.partitions.lowerBound
+    let hasSilentDelete: Bool = !plan.options.countsDeleted && input.deleted != nil
     // New rows may join a window that the delete of the same input opens again.
     let isSilent = !plan.options.countsDeleted && (input.inserted.count == 0 || !windows.book.removalsMoveStarts)
-    let admitted = try windows.admit(input, deletesSilently: isSilent, now: now)
-    var input = admitted.input
-    windows.raiseFinalStarts(to: admitted.final?.lastingStarts ?? [:])
+    // A shift of count windows has events in all later parts, or in none.
+    let allowsParts: Bool = isSilent || !hasSilentDelete || windows.countBook == nil
+    var hasRows: Bool = false
+    try windows.admit(input, deletesSilently: isSilent, allowsParts: allowsParts, now: now) { part, final in
+      var part: StreamInput = part
+      hasRows = hasRows || part.hasRows
+      if hasSilentDelete, windows.progress?.shifts[number] != nil { part.deleted = part.deleted ?? part.inserted }
+      try apply(part, sparing: final, to: windows, in: number, now)
+      if windows.isDetached {
+        draft.append(try EventFinder(windows, rules).takeOccasions(), in: number)
+      } else if hasRows || input.deleted == nil {
+        // Whether a delete still finds the rows of final windows depends on a flush.
+        try EventFinder(windows, rules).findEvents(&draft)
+      }
+    }
+  }
+
+  private func apply(
+    _ input: StreamInput, sparing final: FinalWindows?, to windows: WindowStreamCore, in number: Int, _ now: Int64
+  ) throws {
+    var input: StreamInput = input
+    windows.raiseFinalStarts(to: final?.lastingStarts ?? [:])
     if !plan.options.countsDeleted, let deleted = input.deleted.take() {
       // The windows are told of removed rows, which are no event.
       // The windows that a dropped table has closed still wait for their events.
@@ -202,13 +206,12 @@ extension EventStreamCore {
       if let openStart { windows.markClosedWindows(from: openStart, in: number) }
       try windows.delayReopenedWindow(in: number, now: now)
     }
-    windows.finalWindows = admitted.final
+    windows.finalWindows = final
     try windows.apply(input, now: now)
     if let deleted = input.deleted {
       let rows: SeriesSource.Rows = try windows.filtered(deleted, plan.clock.precision.ticks(ofNanoseconds: now))
       try EventFinder(windows, rules).noteDeletedRows(at: Array(rows.ticks), expiry: input.expiry, now: now)
     }
-    return admitted.input.hasRows
   }
 }
 

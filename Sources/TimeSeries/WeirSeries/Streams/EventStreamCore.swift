@@ -58,7 +58,6 @@ final class EventStreamCore: StreamCore {
     rules = EventRules(plan)
     let output = TriggerOutput(rules)
     windows = plan.makeWindows(output, now: now)
-    output.readRows = { [unowned self] in try plan.rowsBeforePendingSteps(groups[$0].key, $1) }
     output.findTables = { [unowned self] in try plan.tables(of: groups[$0].key) }
     if case .period(let rule) = plan.trigger { times = (now, rule.next(after: now)) }
   }

@@ -31,16 +31,22 @@ final class ResultOutput: WindowOutput {
 
   func tables(_ core: WindowStreamCore, of partitions: [Int]) throws -> [Int]? {
     let keys: [VectorExpression] = core.query.keys.map(\.expression)
-    guard core.source.family != nil, !keys.isEmpty, core.partitionsFollowFromTags else { return nil }
-    return try Set(
-      partitions.flatMap { try partitionTables.tables(of: core.key($0), by: keys, in: core.source.source) }
-    ).sorted()
+    guard let family = core.source.family, !keys.isEmpty, core.source.source.areTags(core.query.keyColumns) else {
+      return nil
+    }
+    let present: [Int] = try partitions.flatMap {
+      try partitionTables.tables(of: core.key($0), by: keys, in: core.source.source)
+    }
+    let retagged: [Int] = core.ledger.formerTags.keys.map { Int($0) }.filter { family.members[$0] != nil }
+    return Set(present + retagged).sorted()
   }
 
   func storedRows(
-    _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of partitions: [Int]
-  ) throws -> [SeriesSource.Rows] {
-    try core.source.rowsBeforePendingSteps(ticks, of: try tables(core, of: partitions))
+    _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of tables: [Int]?
+  ) throws
+    -> [SeriesSource.Rows]
+  {
+    try core.source.rowsBeforePendingSteps(ticks, of: tables)
   }
 
   func takeNewRows(_ core: WindowStreamCore, _ change: () throws -> Void) rethrows { try change() }

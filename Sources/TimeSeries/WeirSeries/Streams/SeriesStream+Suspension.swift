@@ -13,6 +13,17 @@ struct IncompleteState: Error {
       throw isOfTable ? IncompleteState(cause: error) : error
     }
   }
+
+  /// Runs some work, and returns an error that leaves the rest of a step able to go on.
+  /// - Throws: the errors that suspend the stream.
+  static func isolating(_ work: () throws -> Void) throws -> (any Error)? {
+    do { try work() } catch {
+      let kind = ScriptError(error, at: .none).kind
+      if error is IncompleteState || kind == .memory || kind == .interrupted { throw error }
+      return error
+    }
+    return nil
+  }
 }
 
 // A stream whose work was stopped, or found no memory, is suspended: it drops its state, and notes only the earliest

@@ -107,6 +107,7 @@ struct StoredIntervals {
     core.collectChanges()
     var last: (partition: Int, slice: Int64)?
     for (partition, time) in zip(partitions, times) where partition >= 0 {
+      if intake.progress?.isDue(time, in: partition) == false { continue }
       let slice = intervals.sliceRule.start(before: time)
       if let last, last == (partition, slice) { continue }
       try Interruption.check()

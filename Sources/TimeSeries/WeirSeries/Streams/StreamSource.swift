@@ -232,6 +232,15 @@ final class StreamSource {
     return [stored] + batches
   }
 
+  /// False if `rowsBeforePendingSteps` returns `rowCount` rows for a range of ticks.
+  func mayDiffer(at ticks: Range<Int64>) -> Bool {
+    store.isVirtual || store.announcedCount < store.count
+      || pendingSteps.contains { step in
+        guard case .input(let input) = step.work else { return true }
+        return input.allRows.contains { $0.ticks.contains(where: ticks.contains) }
+      }
+  }
+
   private struct RowID: Hashable {
     let table: Word
     let key: RowKey

@@ -16,6 +16,8 @@ struct EventRules {
   let writesAsWindows: Bool
   /// Whether a row in an open window can cause an event, or start a timer.
   let followsOpenWindows: Bool
+  /// Earlier rows do not count.
+  let firstTick: Int64
 
   init(_ plan: EventPlan) {
     followsOpenings = plan.follows(.open)
@@ -23,6 +25,7 @@ struct EventRules {
     computesOpenings = plan.options.events.contains(.open)
     computesClosings = plan.options.events.contains(.close)
     readsPrevious = plan.readsPrevious
+    firstTick = plan.firstTick
     isNested = !plan.layers.isEmpty
     opensAtOnce = plan.legacy.opensWindowsAtOnce
     writesAsWindows = plan.legacy.writesTriggersAsWindows
@@ -33,8 +36,6 @@ struct EventRules {
 /// The output of the 3.4 syntax: each partition has its own watermark, and its changed windows become events.
 final class TriggerOutput: WindowOutput {
   private let rules: EventRules
-  /// Reads the stored rows of a partition in a range of ticks; nil for nested windows.
-  var readRows: ((_ partition: Int, ClosedRange<Int64>) throws -> [SeriesSource.Rows])?
   /// The ascending ordinals of the tables of a partition; nil for nested windows.
   var findTables: ((_ partition: Int) throws -> [Int])?
 
@@ -67,10 +68,16 @@ final class TriggerOutput: WindowOutput {
   }
 
   func storedRows(
-    _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of partitions: [Int]
-  ) throws -> [SeriesSource.Rows] {
-    guard let readRows else { preconditionFailure("nested windows evict no rows") }
-    return try partitions.flatMap { try readRows($0, ticks) }
+    _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of tables: [Int]?
+  ) throws
+    -> [SeriesSource.Rows]
+  {
+    guard let tables else { preconditionFailure("nested windows evict no rows") }
+    guard case let first = max(ticks.lowerBound, rules.firstTick), first <= ticks.upperBound else { return [] }
+    let own: Set<Word> = Set(tables.lazy.map { Word($0) })
+    return try core.source.rowsBeforePendingSteps(first...ticks.upperBound, of: tables).map { rows in
+      try rows.selecting { own.contains($1) }
+    }
   }
 
   func takeNewRows(_ core: WindowStreamCore, _ change: () throws -> Void) rethrows {

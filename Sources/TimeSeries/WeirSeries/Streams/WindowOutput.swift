@@ -27,10 +27,11 @@ protocol WindowOutput: AnyObject {
   var readsEarlierWindows: Bool { get }
   /// The ascending ordinals of the tables with rows of some partitions; nil for all.
   func tables(_ core: WindowStreamCore, of partitions: [Int]) throws -> [Int]?
-  /// The rows of some partitions as the core knows them. The result may have rows of other partitions.
+  /// The rows of some tables as the core knows them; nil for all. The result may have rows of other partitions.
   func storedRows(
-    _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of partitions: [Int]
-  ) throws -> [SeriesSource.Rows]
+    _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of tables: [Int]?
+  ) throws
+    -> [SeriesSource.Rows]
   /// Runs the change that gives the book the new and the replaced rows of an input.
   func takeNewRows(_ core: WindowStreamCore, _ change: () throws -> Void) rethrows
   /// Sees the new rows of an input, before any condition.

@@ -150,54 +150,10 @@ extension WindowStreamCore {
   /// - Returns: whether a horizon has moved.
   func lowerHorizons(for input: StreamInput, deletesSilently: Bool, now: Int64) throws -> Bool {
     guard states.hasHorizons, safeTick > .min else { return false }
-    let (earliest, doubted) = try unsafeTicks(of: input, deletesSilently: deletesSilently, now: now)
-    let hasMoved = try lowerHorizons(before: earliest, now: clock.precision.ticks(ofNanoseconds: now))
-    for partition in doubted { doubtAnchor(in: partition) }
+    let found: UnsafeTicks = try unsafeTicks(of: input, deletesSilently: deletesSilently, now: now)
+    let hasMoved = try lowerHorizons(before: found.earliest, now: clock.precision.ticks(ofNanoseconds: now))
+    for partition in found.doubted { doubtAnchor(in: partition) }
     return hasMoved
-  }
-
-  /// - Returns: by partition, the earliest time of an input that needs an earlier anchor, and the partitions whose
-  ///   anchor may lose its rows without that.
-  func unsafeTicks(
-    of input: StreamInput, deletesSilently: Bool, now: Int64
-  ) throws -> (earliest: [Int: Int64], doubted: Set<Int>) {
-    guard let limit = threshold else { return ([:], []) }
-    let tick = clock.precision.ticks(ofNanoseconds: now)
-    let isDeferring: Bool = defersLateRows && input.onlyAddsRows && Shortcut.pruning.isOn
-    let earlierEnd: Int64 = options.ignoresExpired ? .min : stored?.endOfEarlierWindows ?? .min
-    var earliest: [Int: Int64] = [:]
-    // A row that was counted under other values may be in any partition.
-    var earliestOfAll = Int64.max
-    var doubted: Set<Int> = []
-    let recalling = historyEnd == nil ? nil : stored
-    let isSilent = deletesSilently && book.removesUnread(expiry: ledger.expiry)
-    for (kind, batch) in [input.deleted, input.replaced, input.inserted].enumerated() {
-      let (isDeleted, isRemoved) = (kind == 0, kind < 2)
-      func firstChanged(_ time: Int64) -> Int64 {
-        isRemoved ? time : recalling?.firstRecalledTick(byRowAt: time) ?? time
-      }
-      guard let batch, firstChanged(batch.earliestTick) < safeTick else { continue }
-      let isRegular = !isRemoved || batch.earliestTick > max(ledger.lastMarkedTick, ledger.lastRetaggedTick)
-      let rows = isRegular ? try filtered(batch, tick) : batch
-      let spread = isRemoved ? spreadTables(of: rows) : []
-      for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
-        let (time, horizon) = (firstChanged(key.time), states[partition].horizon)
-        let isIgnored = options.ignoresExpired && !isDeleted && time < limit && mayExpire(key.time, of: key.table)
-        if isIgnored, book.ignoresRow(at: time, in: partition, horizon, limit) { continue }
-        if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }
-        guard let horizon, time < horizon.safeTick else { continue }
-        if isDeferring, !isIgnored, defers(key, in: partition, earlierEnd: earlierEnd) { continue }
-        if isDeleted, isSilent, time < horizon.firstTick, !ledger.isMarked(key) {
-          doubted.insert(partition)
-        } else {
-          earliest[partition] = min(earliest[partition] ?? .max, time)
-        }
-      }
-    }
-    for (partition, horizon) in earliestOfAll < .max ? horizons : [:] where earliestOfAll < horizon.safeTick {
-      earliest[partition] = min(earliest[partition] ?? .max, earliestOfAll)
-    }
-    return (earliest, doubted)
   }
 
   /// Reads windows back, and gives a new anchor to each partition that may have lost its own. Every step that can
@@ -217,13 +173,12 @@ extension WindowStreamCore {
     }
     collectChanges()
     let oldStarts = ticks.keys.map { (partition: $0, start: states[$0].horizon?.firstStart ?? .min) }
-    var (open, span) = (ticks, max(book.anchorSpanMin(), clock.precision.ticksPerSecond))
+    var (open, span) = (ticks, clock.precision.ticksPerSecond)
     while true {
       open = open.filter { !anchor(before: $1, in: $0, limit) }
       guard let earliest = open.map({ min($1, states[$0].horizon?.firstTick ?? .max) }).min() else { break }
-      do { try readBack(Set(open.keys), from: earliest > span ? earliest - span : .min, now: now) } catch {
-        throw IncompleteState(cause: error)
-      }
+      let first: Int64 = earliest > span ? earliest - span : .min
+      do { try readBack(from: open.mapValues { _ in first }, now: now) } catch { throw IncompleteState(cause: error) }
       span = span > .max / 16 ? .max : span * 16
     }
     for (partition, start) in oldStarts { try markWritten(before: start, in: partition) }
@@ -244,25 +199,25 @@ extension WindowStreamCore {
     return true
   }
 
-  /// Adds the counted rows of some partitions from a tick up to their horizons. That counts as no change.
-  private func readBack(_ partitions: Set<Int>, from first: Int64, now: Int64) throws {
+  /// Adds the counted rows of some partitions, each from a tick up to its horizon. That counts as no change.
+  func readBack(from firstTicks: [Int: Int64], now: Int64) throws {
     var ticks: [Int: Range<Int64>] = [:]
-    for partition in partitions {
+    for (partition, first) in firstTicks {
       guard let end = states[partition].horizon?.firstTick else { continue }
       ticks[partition] = min(max(first, states[partition].lowestTick), end)..<end
     }
-    for (partition, entries) in try countedEntries(ticks, now: now).sorted(by: { $0.key < $1.key }) {
-      try book.prepend(entries, to: partition)
-    }
-    for (partition, range) in ticks {
+    var found: [Int: [Word]] = try countedEntries(ticks, now: now)
+    for (partition, var range) in ticks.sorted(by: { $0.key < $1.key }) {
+      let entries: [Word] = try aligned(found.removeValue(forKey: partition) ?? [], in: partition, ticks: &range)
+      if !entries.isEmpty { try book.prepend(entries, to: partition) }
       removeKeptEntries(in: partition) { range.contains($0[0]) }
       states[partition].horizon?.firstTick = range.lowerBound
     }
-    try unfold(partitions.filter(book.hasStaleFolds), now: now)
+    try unfold(firstTicks.keys.filter(book.hasStaleFolds), now: now)
   }
 
   /// Notes that the windows which were read back are in the target, with the gaps between them.
-  private func markWritten(before end: Int64, in partition: Int) throws {
+  func markWritten(before end: Int64, in partition: Int) throws {
     var (starts, end): ([Int64], Int64) = ([], end)
     // The former anchor has been written, even if it has lost its rows.
     let borders: [Int64] =

@@ -125,26 +125,76 @@ extension WindowStreamCore {
   ///   - ticks: by partition, times before its horizon.
   ///   - now: in ticks.
   func countedEntries(_ ticks: [Int: Range<Int64>], now: Int64) throws -> [Int: [Word]] {
-    let ticks = ticks.filter { !$0.value.isEmpty }
-    guard let first = ticks.values.map(\.lowerBound).min(), let end = ticks.values.map(\.upperBound).max() else {
-      return [:]
-    }
-    let batches = try output.storedRows(self, first...end - 1, of: Array(ticks.keys))
-    try BufferPool.checkRoom(bytes: batches.reduce(0) { $0 + $1.count } * Self.readRowBytes)
     var entries: [Int: [Word]] = [:]
-    for rows in batches {
-      try Interruption.check()
-      try forEachCounted(rows, now: now) { row, partition in
-        if ticks[partition]?.contains(row[0]) == true {
-          book.append(encoded: row, to: &entries[partition, default: []])
-        }
-      }
+    var count: Int = 0
+    try forEachStoredRow(
+      ticks, now: now, beforeBatch: { try BufferPool.checkRoom(bytes: (count + $0) * Self.readRowBytes) }
+    ) {
+      row, partition in
+      book.append(encoded: row, to: &entries[partition, default: []])
+      count += 1
     }
+    progress?.readRowCount += count
     for (partition, range) in ticks {
-      guard case let kept = states[partition].keptEntries, !kept.isEmpty else { continue }
+      guard case let kept = states[partition].keptEntries, !kept.isEmpty, !range.isEmpty else { continue }
       entries[partition, default: []] += kept.entries(width: book.entryWidth) { range.contains($0[0]) }
     }
     return entries
+  }
+
+  /// The number of `countedEntries` of one partition.
+  func countedRowCount(_ ticks: Range<Int64>, in partition: Int, now: Int64) throws -> Int {
+    guard !ticks.isEmpty else { return 0 }
+    if query.filter == nil, partitionsFollowFromTags, ticks.lowerBound > ledger.lastMarkedTick, Shortcut.pruning.isOn,
+      !source.mayDiffer(at: ticks)
+    {
+      return try source.rowCount(ClosedRange(ticks), of: try output.tables(self, of: [partition]))
+    }
+    var count: Int = 0
+    try forEachStoredRow([partition: ticks], now: now, beforeBatch: { _ in }) { _, _ in count += 1 }
+    states[partition].keptEntries.forEachEntry(width: book.entryWidth) { if ticks.contains($0[0]) { count += 1 } }
+    return count
+  }
+
+  /// Visits the unmarked rows of some partitions as they were counted, with the parts of the input that were taken.
+  /// - Parameter beforeBatch: gets the number of rows that have been read.
+  private func forEachStoredRow(
+    _ ticks: [Int: Range<Int64>], now: Int64, beforeBatch: (Int) throws -> Void,
+    _ body: (_ row: UnsafePointer<Word>, _ partition: Int) -> Void
+  ) throws {
+    let steps: ArraySlice<StreamStep> = source.pendingSteps
+    defer { source.pendingSteps = steps }
+    for isTaken in [true, false] {
+      var wanted: [Int: Range<Int64>] = [:]
+      for (partition, range) in ticks {
+        let end: Int64 = progress?.takenEnds[partition] ?? .min
+        let part: Range<Int64> = range.clamped(to: isTaken ? .min..<end : end..<Int64.max)
+        if !part.isEmpty { wanted[partition] = part }
+      }
+      guard var first = wanted.values.map(\.lowerBound).min(), let end = wanted.values.map(\.upperBound).max() else {
+        continue
+      }
+      source.pendingSteps = isTaken ? progress?.laterSteps ?? steps : steps
+      var tables: [Int]? = try output.tables(self, of: Array(wanted.keys))
+      if first <= ledger.lastMarkedTick {
+        tables = (tables ?? source.source.ordinals).filter { ledger.earlierTick(of: Word($0)) < end - 1 }
+      }
+      var batches = TimeBatches(source, from: max(0, first), through: end - 1, of: tables, rowsMax: Self.batchRowsMax)
+      while first < end {
+        // A range without stored rows may have deleted ones.
+        let last: Int64 = try batches.nextTicks()?.upperBound ?? end - 1
+        for rows in try output.storedRows(self, first...last, of: tables) {
+          try beforeBatch(rows.count)
+          try forEachCounted(rows, now: now) { if wanted[$1]?.contains($0[0]) == true { body($0, $1) } }
+        }
+        first = last + 1
+      }
+    }
+  }
+
+  /// The stored rows that are read at a time. Most of them may belong to other partitions.
+  private static var batchRowsMax: Int {
+    ExecutionMode.size(min(1 << 20, max(1 << 14, MemoryLimit.bytes / 2048)), eager: 64)
   }
 
   /// An estimate of the memory that a row takes while it is added to a book.

@@ -136,6 +136,7 @@ extension WindowStreamCore {
     }
     let firstStart = max(states[partition].horizon?.firstStart ?? .min, firstWritableStart(in: partition))
     if firstStart > .min { starts.removeAll { $0 < firstStart } }
+    if let end = firstWithheldStart(in: partition) { starts.removeAll { $0 >= end } }
     if let gaps { return try gaps.fill(self, &draft, starts, limit, due) }
     if let first = starts.first { drafted.append(WindowID(partition: partition, start: first)) }
     for start in starts {

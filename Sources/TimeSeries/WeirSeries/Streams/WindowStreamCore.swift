@@ -13,6 +13,8 @@ final class WindowStreamCore: StreamCore {
   var summaries: IntervalSummaries?
   /// See `WindowStreamCore+DistantRows`.
   var isDetached = false
+  /// Nil unless the present input is taken in parts.
+  var progress: InputProgress?
   /// The cost of the detached books since the last flush, as a number of rows.
   var detachedRowCount = 0
   var states = PartitionStates()
@@ -185,38 +187,46 @@ final class WindowStreamCore: StreamCore {
     defer { tableTicks?.note(input.inserted) }
     try restoreRemovedPartitions(for: input, now: now)
     let knownCount = book.keys.count
-    let rest = try takeDistantRows(of: input, now: now) { part in
-      let (admitted, final) = try admit(part, now: now)
-      if let final { try apply(admitted, sparing: final, now: now) } else { try apply(admitted, now: now) }
-      try source.afterPresentStep { try computeEarly(now: now) }
+    var hasRows: Bool = false
+    var firstDeleted: Int64 = .max
+    try admit(input, now: now) { part, final in
+      hasRows = hasRows || part.hasRows
+      // Whether a delete still finds the rows of final windows depends on a flush.
+      if !isDetached, hasRows || input.deleted == nil { markShortenedWindows() }
+      if let final { try apply(part, sparing: final, now: now) } else { try apply(part, now: now) }
+      if let deleted = part.deleted, input.expiry > .min {
+        firstDeleted = min(firstDeleted, try filtered(deleted, clock.precision.ticks(ofNanoseconds: now)).earliestTick)
+      }
+      guard !isDetached else { return try source.afterPresentStep { try computeEarly(now: now) } }
+      firstDeletedTick = firstDeleted
+      try noteLoadedRows(part, knownCount: knownCount, now: now)
     }
-    let (admitted, final) = try admit(rest, now: now)
-    // Whether a delete still finds the rows of final windows depends on a flush.
-    if admitted.hasRows || rest.deleted == nil { markShortenedWindows() }
-    if let final { try apply(admitted, sparing: final, now: now) } else { try apply(admitted, now: now) }
-    firstDeletedTick = .max
-    if let deleted = admitted.deleted, input.expiry > .min {
-      firstDeletedTick = try filtered(deleted, clock.precision.ticks(ofNanoseconds: now)).earliestTick
-    }
-    try noteLoadedRows(admitted, knownCount: knownCount, now: now)
     // The expiry of this step decides which results of dropped tables are replaced.
     if states.contains(.droppedEnd), input.expiry > .min { try computeEarly(now: now) }
   }
 
   /// Prepares the state for an input: brings its windows into memory, and notes where the table will differ.
-  /// - Parameter deletesSilently: whether deleted rows cause no output.
-  /// - Returns: the input without the rows of final windows, and those windows if the rest comes near them.
+  /// - Parameters:
+  ///   - deletesSilently: whether deleted rows cause no output.
+  ///   - allowsParts: whether distant rows may go into detached books.
+  ///   - take: applies a part of the input without the rows of final windows. It also gets those windows if the part
+  ///     comes near them. It has to compute the output of a detached book. The last part is for the core's own book.
   func admit(
-    _ input: StreamInput, deletesSilently: Bool = false, now: Int64
-  ) throws -> (input: StreamInput, final: FinalWindows?) {
+    _ input: StreamInput, deletesSilently: Bool = false, allowsParts: Bool = true, now: Int64,
+    take: (StreamInput, FinalWindows?) throws -> Void
+  ) throws {
     // The first pass keeps a row with a wrong clock from reading all windows back.
     let first = try withoutFinalRows(input, now: now)
-    try unfold(for: first.input, now: now)
     try markIrregularRows(of: first.input, now: now)
-    let hasReadBack = try lowerHorizons(for: first.input, deletesSilently: deletesSilently, now: now)
-    let second = hasReadBack ? try withoutFinalRows(first.input, now: now) : first
-    try lowerFloors(for: second.input, now: now)
-    return (try withoutUncountedRows(second.input), second.final ?? first.final)
+    func takePart(_ part: StreamInput) throws {
+      if !isDetached { try unfold(for: part, now: now) }
+      let hasReadBack: Bool = try lowerHorizons(for: part, deletesSilently: deletesSilently, now: now)
+      let second = hasReadBack || progress != nil ? try withoutFinalRows(part, now: now) : (input: part, final: nil)
+      try lowerFloors(for: second.input, now: now)
+      try take(try withoutUncountedRows(second.input), isDetached ? second.final : second.final ?? first.final)
+    }
+    guard allowsParts else { return try takePart(first.input) }
+    try takeInParts(first.input, deletesSilently: deletesSilently, now: now, take: takePart)
   }
 
   /// Changes the windows that are in memory.
@@ -224,6 +234,8 @@ final class WindowStreamCore: StreamCore {
     // Rows of one statement do not make each other late.
     var intake = Intake(limit: threshold, now: clock.precision.ticks(ofNanoseconds: now))
     intake.partition = selected
+    intake.progress = progress
+    let oldCounts: [Int: Int] = try takeShifts(now: intake.now)
     if let end = summaries?.end, !input.onlyAddsRows, input.earliestTick < end { summaries = nil }
     if let deleted = input.deleted {
       var intake = intake
@@ -244,6 +256,7 @@ final class WindowStreamCore: StreamCore {
     let ticks = times.pointer(Int64.self)
     if let last = UnsafeBufferPointer(start: ticks, count: times.count).max() { latest = max(latest ?? .min, last) }
     try book.settle()
+    noteShifts(oldCounts: oldCounts)
     noteDelays(now)
   }
 

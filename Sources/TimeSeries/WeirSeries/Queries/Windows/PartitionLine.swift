@@ -136,6 +136,19 @@ struct PartitionLine {
     return removed
   }
 
+  /// Moves count windows as a change before all rows does.
+  /// - Parameters:
+  ///   - weight: the rows that the change has added, less those that it has removed.
+  ///   - earlier: the rows between the first ones of the line and a tick at which a moved window begins.
+  mutating func shift(by weight: Int, prepending earlier: TimeOrderedRows, from tick: Int64) {
+    earlier.forEach(from: earlier.start) { row in
+      rows.insertDistinct(row)
+      return true
+    }
+    for index in windows.indices { windows[index].firstNumber += earlier.count - weight }
+    changes.append((RowStamp(time: tick), weight))
+  }
+
   /// Brings the windows up to date.
   mutating func settle(_ program: PartitionProgram, _ effect: inout Effect) throws {
     let changes = self.changes.sortedInline { program.pool.precedes($0.stamp, $1.stamp) }

@@ -80,8 +80,6 @@ extension IntervalBook {
     readsPrevious ? min(expiry.clampedSum(program.rule.reach), horizon.firstTick) : .min
   }
 
-  func anchorSpanMin() -> Int64 { 0 }
-
   func firstCertainStart(_ horizon: WindowHorizon) -> Int64 { .min }
 
   func keepingRows(

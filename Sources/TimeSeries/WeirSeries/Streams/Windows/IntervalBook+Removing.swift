@@ -21,11 +21,11 @@ extension IntervalBook {
         done += 1
         if isSpared { continue }
         if intake.spreadTables.contains(rows[number][1]) {
-          for other in lines.indices { _ = remove(number, from: other) }
+          for other in lines.indices { _ = remove(number, from: other, intake) }
           continue
         }
-        if (partition >= 0 && remove(number, from: partition)) || !hasMovedRows { continue }
-        _ = lines.indices.first { $0 != partition && remove(number, from: $0) }
+        if (partition >= 0 && remove(number, from: partition, intake)) || !hasMovedRows { continue }
+        _ = lines.indices.first { $0 != partition && remove(number, from: $0, intake) }
       }
     }
     addWaste(old.count)
@@ -39,8 +39,9 @@ extension IntervalBook {
   private static let wasteMin = 1 << 16
 
   /// - Returns: whether the partition had the row.
-  private func remove(_ number: Int, from partition: Int) -> Bool {
+  private func remove(_ number: Int, from partition: Int, _ intake: Intake) -> Bool {
     let row = rows[number]
+    guard intake.progress?.isDue(row[0], in: partition) != false else { return false }
     let start = sliceRule.start(before: row[0])
     let place = slicePlace(of: start, in: partition)
     guard sliceStart(place, in: partition) == start else { return false }

@@ -102,8 +102,6 @@ extension SequenceBook {
     horizon.firstStart >= expiry || readsPrevious ? min(expiry, horizon.firstTick) : .min
   }
 
-  func anchorSpanMin() -> Int64 { program.rule.movesLaterBorders ? .max : 0 }
-
   func firstCertainStart(_ horizon: WindowHorizon) -> Int64 { horizon.firstStart }
 
   func keepingRows(

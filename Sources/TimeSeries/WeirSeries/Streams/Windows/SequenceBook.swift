@@ -192,18 +192,18 @@ final class SequenceBook: WindowBook {
 
   func prepend(_ entries: [Word], to partition: Int) throws {
     var rows = try ordered(entries)
-    var surplus = 0
-    // A stream of an earlier format does not know which rows it ignored. They must not move later count windows.
-    if case .count(_, let step) = program.rule { surplus = rows.count % step }
     let later = lines[partition]
     later.rows.forEach(from: later.rows.start) { row in
       rows.insertDistinct(row)
       return true
     }
-    lines[partition] = PartitionLine(rows, program, breakTick: later.breakTick, folds: later.folds) { _ in
-      surplus -= 1
-      return surplus < 0
-    }
+    lines[partition] = PartitionLine(rows, program, breakTick: later.breakTick, folds: later.folds) { _ in true }
+  }
+
+  /// See `PartitionLine.shift`.
+  func shift(_ partition: Int, by weight: Int, prepending entries: [Word], from tick: Int64) throws {
+    lines[partition].shift(by: weight, prepending: try ordered(entries), from: tick)
+    touched.change(partition) { $0.isPending = true }
   }
 
   /// The rows of some entries.
@@ -246,7 +246,7 @@ final class SequenceBook: WindowBook {
 
   /// - Returns: whether the partition had the row.
   private func remove(_ row: UnsafePointer<Word>, from partition: Int, _ intake: Intake) -> Bool {
-    guard partition < lines.count else { return false }
+    guard partition < lines.count, intake.progress?.isDue(row[0], in: partition) != false else { return false }
     if intake.ignoresExpired, let limit = intake.limit, isExpired(row[0], partition, limit) { return false }
     let stamp = RowStamp(row)
     let first = RowStamp(time: stamp.time, table: stamp.table, second: stamp.second)

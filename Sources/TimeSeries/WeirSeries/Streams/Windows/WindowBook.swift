@@ -13,6 +13,8 @@ struct Intake {
   var spreadTables: Set<Word> = []
   /// The partition of all rows; nil where their keys tell it.
   var partition: Int?
+  /// Nil unless the input is taken in parts. A row is then removed only from the partitions for which it is due.
+  var progress: InputProgress?
   /// The instant of the statement, in ticks.
   var now: Int64 = 0
 }

@@ -66,8 +66,6 @@ protocol WindowGeometry: AnyObject {
 
   /// The evicted times whose rows `neededTimes` asks for end before the result.
   func endOfDecidingRows(before horizon: WindowHorizon, expiry: Int64, readsPrevious: Bool) -> Int64
-  /// The ticks that a search for an anchor has to read at least.
-  func anchorSpanMin() -> Int64
   /// An earlier window may have its start only because the book lacks rows.
   func firstCertainStart(_ horizon: WindowHorizon) -> Int64
   /// `keepRows` for some of the partitions of a step.
