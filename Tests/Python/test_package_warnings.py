@@ -21,6 +21,9 @@ ODBC = """c = odbc::connect("Driver=SQLite3;Database=:memory:")
 odbc::execute(c, "create table u (k decimal(19,0), ts datetime)")
 odbc::execute(c, "insert into u values (1234567890123456789, '2024-11-03 06:30:00Z')")
 """
+METERS = """create stable d.s (ts timestamp, v int) tags (g int);
+insert into d.a using d.s tags (1) values (1000, 1) d.b using d.s tags (2) values (2000, 2);
+"""
 # The name of the warning for literals, the statement, and its values. A star marks the checks of the text, which give
 # `parameter-habit` for a parameter.
 EXAMPLES = [
@@ -81,6 +84,10 @@ EXAMPLES = [
     ("unused-option", "database(, VALUE, 1 2, engine=?)", ["TSDB"]),
     ("changed-meaning", "select * from t where id > ? + qty\n- 100", [0]),
     ("day-interval", "set timezone 'Asia/Shanghai';\nselect count(*) from d.m where v > ? interval(24h)", [0]),
+    ("mixed-tables", METERS + "select diff(v) from d.s where v > ?", [0]),
+    ("ignored-tag", METERS + "insert into d.a using d.s tags (?) values (3000, 1)", [7]),
+    ("skipped-history", "create stream x into d.o as select ts, v from d.m where v > ?", [0]),
+    ("kept-definition", "create table if not exists d.m (ts timestamp, v double); ?", [1]),
     ("hidden-builtin", "def rms(x): 1\nrms(?)", [0]),
     ("skipped-compaction", "triggerTSDBCompaction(?)", ["any"]),
     ("negative-slice", "x[-2:] + ?", [1]),

@@ -93,4 +93,8 @@ package enum Warning: String, CaseIterable, Sendable {
   case waitingRows = "waiting-rows"
   case idleEngine = "idle-engine"
   case differentZones = "different-zones"
+  case mixedTables = "mixed-tables"
+  case ignoredTag = "ignored-tag"
+  case skippedHistory = "skipped-history"
+  case keptDefinition = "kept-definition"
 }

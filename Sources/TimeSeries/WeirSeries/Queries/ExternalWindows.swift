@@ -49,6 +49,7 @@ struct ExternalWindows {
     try found.convertTimes(to: self.context.clock.precision)
     self.windows = found
     binding = try QueryBinding(statement, source.counting(in: found.precision), self.context)
+    try binding.warnOfMixedTables()
     rows = try binding.filteredRows(Set(source.columns.indices))
     guard self.windows.columns.count > 1, self.windows.columns[..<2].allSatisfy({ $0.type.form == .time }) else {
       throw ScriptError(

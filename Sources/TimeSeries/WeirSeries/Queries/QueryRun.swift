@@ -172,11 +172,14 @@ final class QueryRun {
       let filled = try FilledHaving(having, statement, source, context)
       var statement = statement
       statement.having = nil
-      var result = try windows(QueryBinding(statement, source, context), beside: filled.operands)
+      let binding: QueryBinding = try QueryBinding(statement, source, context)
+      try binding.warnOfMixedTables()
+      var result = try windows(binding, beside: filled.operands)
       try filled.apply(to: &result, context)
       return result
     }
     let binding = try QueryBinding(statement, source, context)
+    try binding.warnOfMixedTables()
     if statement.calls("interp") || !statement.range.isEmpty || statement.every != nil {
       return try InterpolationQuery(binding).run()
     }

@@ -15,9 +15,9 @@ extension StatementRun {
     _ = try again.createStream(create, admitsWriters: false)
   }
 
-  private func hasStream(namedBy create: CreateStreamStatement) -> Bool {
+  private func stream(namedBy create: CreateStreamStatement) -> SeriesStream? {
     let home = database(of: create)
-    return site.streams.contains { other in
+    return site.streams.first { other in
       other.name == create.name.seriesText && (other.database == home || !(other.hasLocalName || create.hasLocalName))
     }
   }
@@ -28,15 +28,19 @@ extension StatementRun {
     if let written = create.database, create.hasLocalName, site.database(written.seriesText) == nil {
       throw ScriptError(missing: .database, "Database not exist: \(written.text)", at: written.span)
     }
-    if hasStream(namedBy: create) {
-      if create.ifNotExists { return true }
-      throw KernelError(existing: .stream, "Stream already exists: \(create.name.text)")
+    if let old = stream(namedBy: create) {
+      guard create.ifNotExists else {
+        throw KernelError(existing: .stream, "Stream already exists: \(create.name.text)")
+      }
+      try warnOfKeptDefinition(old.definition, of: "stream", create.name, text: session.text(of: create.span))
+      return true
     }
     let stream = try StreamBuilder(self, create).build()
     try site.requireRights(for: stream)
     if admitsWriters, !stream.source.source.isMirror {
       try warnOfWholeDays(in: create, stream.source.source.precision)
     }
+    if admitsWriters { try warnOfSkippedHistory(of: stream, create) }
     (stream.bindings, bindings.isBinding) = (bindings, false)
     let target = stream.target.destination
     let isNew = !target.isAttached && !target.name.isEmpty
@@ -44,7 +48,7 @@ extension StatementRun {
     var load: HistoryLoad?
     if admitsWriters, site.admitsWriters(duringHistoryOf: stream) {
       load = try site.loadHistory(of: stream)
-      guard load != nil, !hasStream(namedBy: create), !isNew || !target.database.hasTable(target.name) else {
+      guard load != nil, self.stream(namedBy: create) == nil, !isNew || !target.database.hasTable(target.name) else {
         return false
       }
       try site.requireFree(stream.target, for: stream.source, hasTrigger: stream.core is EventStreamCore)

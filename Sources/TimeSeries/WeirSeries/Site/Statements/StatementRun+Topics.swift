@@ -6,8 +6,10 @@ import WeirTables
 extension StatementRun {
   func createTopic(_ create: CreateNamedStatement, text: String) throws {
     let name = create.name.last.seriesText
-    if site.topics.contains(where: { $0.name == name }) {
-      if create.ifNotExists { return }
+    if let old = site.topics.first(where: { $0.name == name }) {
+      if create.ifNotExists {
+        return try warnOfKeptDefinition(old.definition, of: "topic", create.name.last, text: text)
+      }
       throw ScriptError(.name, "Topic already exists: \(name)", at: create.name.span, cause: .existing(.topic))
     }
     let database = try scope(ofTopic: create, TopicNames()).scope.database

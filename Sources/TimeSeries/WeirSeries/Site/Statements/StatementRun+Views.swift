@@ -17,7 +17,9 @@ extension StatementRun {
     let database = try site.database(of: create.name, in: session)
     let name = create.name.last.seriesText
     let old = database.view(name)
-    if old != nil, create.ifNotExists { return }
+    if let old, create.ifNotExists {
+      return try warnOfKeptDefinition(old.definition, of: "view", create.name.last, text: text)
+    }
     guard old == nil || create.replaces else { throw KernelError(existing: .view, "View already exists: \(name)") }
     try site.require(.create, to: .series(database.name, name))
     try context(database.precision).warnOfWholeDays(inStored: create.query, to: session)

@@ -89,7 +89,9 @@ struct StatementRun {
     for option in create.options where option.keyword?.text.lowercased() == "precision" {
       guard let value = option.value, case .constant(.string(let literal)) = value.kind,
         let written = TimePrecision(rawValue: literal.text.lowercased())
-      else { throw KernelError(.value, "the precision of a database must be 'ms', 'us' or 'ns'", rule: .databaseOption) }
+      else {
+        throw KernelError(.value, "the precision of a database must be 'ms', 'us' or 'ns'", rule: .databaseOption)
+      }
       precision = written
     }
     try site.commit([
@@ -126,14 +128,17 @@ struct StatementRun {
   /// `alter`, `flush`, `trim` and `compact database`.
   private func maintain(_ statement: MaintenanceStatement) throws {
     guard let database = site.database(statement.database.seriesText) else {
-      throw ScriptError(missing: .database, "Database not exist: \(statement.database.text)", at: statement.database.span)
+      throw ScriptError(
+        missing: .database, "Database not exist: \(statement.database.text)", at: statement.database.span)
     }
     try site.require(statement.work == .alter ? .alter : .describe, to: .series(database.name))
     switch statement.work {
     case .alter:
       guard !statement.options.isEmpty else { throw KernelError.arguments("`alter database` needs an option") }
       let names = statement.options.compactMap { $0.keyword?.text.lowercased() }
-      guard !names.contains("precision") else { throw KernelError.value("the precision of a database cannot be changed") }
+      guard !names.contains("precision") else {
+        throw KernelError.value("the precision of a database cannot be changed")
+      }
       let delay = try names.contains { $0.hasPrefix("wal_") } ? syncDelay(statement.options) : database.syncDelay
       try site.commit([
         .setSyncDelay(database: database.name, delay),
@@ -157,7 +162,7 @@ struct StatementRun {
   private func createTable(_ create: CreateTableStatement) throws {
     let database = try site.database(of: create.name, in: session)
     let name = create.name.last.seriesText
-    if create.ifNotExists, database.hasTable(name) { return }
+    if create.ifNotExists, database.hasTable(name) { return try warnOfKeptTable(create, in: database) }
     if !create.tags.isEmpty, database.superTable(name) != nil {
       throw KernelError(existing: .superTable, "Table already exists: \(database.name).\(name)")
     }
@@ -234,6 +239,9 @@ struct StatementRun {
         // A JSON tag is checked all the same, as in TDengine. Other tags may have been altered since.
         let hasJSON = database.table(name)?.family?.tags.first?.type.kind == .json
         if hasJSON, table.columnSources == nil, !site.isRepeating { _ = try tags(table.clause, in: database) }
+        if let known = database.table(name) {
+          try reportIgnoredTags(table.clause, of: known, ValueReader(context(database.precision)))
+        }
         continue
       }
       try database.requireNew(name)

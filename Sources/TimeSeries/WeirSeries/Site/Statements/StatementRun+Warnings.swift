@@ -1,0 +1,134 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+// The warnings about parts of a statement that have no effect. All throw `.value` when all warnings are errors.
+extension StatementRun {
+  /// Whether a warning may tell the user about a table. The statement itself does not need that right.
+  private func permits(_ access: TableAccess, to table: SeriesSite.Found?) throws -> Bool {
+    try table.map { table in try AccessGate.permits(access, to: table.secured) } ?? false
+  }
+
+  // MARK: Tags
+
+  /// Reports the values of a `using` clause that differ from the tags of a table that exists.
+  func reportIgnoredTags(_ clause: SubtableClause, of table: SeriesTable, _ reader: ValueReader) throws {
+    guard let family = table.family, family.name == clause.superTable.last.seriesText,
+      clause.tagValues.count == (clause.tagNames.isEmpty ? family.tags.count : clause.tagNames.count)
+    else { return }
+    for (index, written) in clause.tagValues.enumerated() {
+      guard let tag = clause.tagNames.isEmpty ? index : family.tags.index(of: clause.tagNames[index]) else { continue }
+      switch written.kind {
+      case .constant(.string(let literal)) where table.tags[tag].letters == literal.text: continue
+      case .constant, .name: try reportIgnoredTag(tag, of: table) { try reader.value(written, for: family.tags[tag]) }
+      // An expression may call script code, or give another value each time.
+      default: continue
+      }
+    }
+  }
+
+  /// - Parameter value: reads the given value. One that is null or invalid says nothing about the tag.
+  func reportIgnoredTag(_ tag: Int, of table: SeriesTable, value: () throws -> Scalar) throws {
+    // A value that is not stored has no losses of its own.
+    guard let receiver = LossReceiver.suspend() else { return }
+    let given: Scalar = (try? value()) ?? .null
+    LossReceiver.ofTask.value = receiver
+    guard !given.isNull, given != table.tags[tag] else { return }
+    let mayRead: Bool = try permits(.read, to: .table(table))
+    try Loss(
+      .ignoredTag, count: 1, target: "the tag `\(table.tagColumns[tag].name)` of a table that exists",
+      example: mayRead ? "`\(table.name)` has \(table.tags[tag].literal), not \(given.literal)" : nil,
+      hint: "change a tag with `alter table … set tag`"
+    ).report()
+  }
+
+  // MARK: History
+
+  /// Warns of a new stream that leaves out the stored rows of its source, and whose target has no results either.
+  func warnOfSkippedHistory(of stream: SeriesStream, _ create: CreateStreamStatement) throws {
+    let isExplicit: Bool = create.options.contains { if case .fillHistory = $0.kind { true } else { false } }
+    guard !stream.options.fillsHistory, !isExplicit, stream.options.trigger != .forceWindowClose, create.target != nil,
+      !site.isRepeating, stream.source.lastTime != nil, stream.target.store.rowCount == 0
+    else { return }
+    if case .period? = create.event?.kind { return }
+    let first: Int64 = max(0, stream.expiry(now: site.now))
+    let count: Int = try stream.source.rowCount(first...stream.source.source.precision.ticksMax, of: nil)
+    guard count > 0 else { return }
+    let rows: String = stream.source.store.isVirtual ? "rows" : count == 1 ? "1 row" : "\(count) rows"
+    try session.warn(
+      .skippedHistory, at: create.name.span, "`\(stream.source.name)` has \(rows) that the stream skips",
+      hint: create.event == nil
+        ? "write `fill_history 1` to process stored rows, or `fill_history 0` if only new rows are meant"
+        : "write `stream_options(fill_history)` to process stored rows")
+  }
+
+  // MARK: If not exists
+
+  /// Warns if the statement of a stream, view or topic is not the stored one.
+  func warnOfKeptDefinition(_ stored: JournalStatement, of kind: String, _ name: Identifier, text: String) throws {
+    guard !site.isRepeating, !text.isEmpty, Self.essence(of: text) != Self.essence(of: stored.text) else { return }
+    try session.warn(
+      .keptDefinition, at: name.span, "the \(kind) `\(name.text)` exists with another definition, which stays",
+      hint: "drop the \(kind) to create it anew")
+  }
+
+  /// Warns if a stored table lacks a part of a definition. Further columns and longer strings may come from `alter`.
+  func warnOfKeptTable(_ create: CreateTableStatement, in database: SeriesDatabase) throws {
+    let name: Identifier = create.name.last
+    let (table, family) = (database.table(name.seriesText), database.superTable(name.seriesText))
+    // An invalid definition is no error here.
+    guard !site.isRepeating, let columns = try? columns(create.columns), let tags = try? self.columns(create.tags),
+      let stored = family?.columns ?? table?.columns,
+      let difference = Self.difference(columns, from: stored, "column")
+        ?? Self.difference(tags, from: family?.tags ?? table?.tagColumns ?? [], "tag")
+    else { return }
+    guard try permits(.describe, to: family.map { .family($0) } ?? table.map { .table($0) }) else { return }
+    try session.warn(
+      .keptDefinition, at: name.span,
+      "the table `\(name.text)` exists with another definition, which stays: \(difference)",
+      hint: "change it with `alter \(family == nil ? "table" : "stable")`, or drop it")
+  }
+
+  private static func difference(_ written: [SeriesColumn], from stored: [SeriesColumn], _ kind: String) -> String? {
+    var previous: Int = -1
+    for column in written {
+      guard let index = stored.index(of: column.name) else { return "it has no \(kind) `\(column.name)`" }
+      let type: DataType = stored[index].type
+      if type.kind != column.type.kind || type.length < column.type.length {
+        return "`\(column.name)` is \(type.declaration), not \(column.type.declaration)"
+      }
+      if index < previous { return "`\(column.name)` comes before `\(stored[previous].name)`" }
+      previous = index
+    }
+    return nil
+  }
+
+  /// A statement without blanks, comments and the words that say whether it may exist. Only strings keep capitals.
+  private static func essence(of text: String) -> [UInt8] {
+    var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
+    var kept: [UInt8] = []
+    while let byte = rest.first {
+      if rest.starts(with: "--".utf8) || rest.starts(with: "//".utf8) {
+        rest = rest.drop { $0 != UInt8(ascii: "\n") }
+      } else if rest.starts(with: "/*".utf8) {
+        while !rest.isEmpty, !rest.starts(with: "*/".utf8) { rest.removeFirst() }
+        rest = rest.dropFirst(2)
+      } else if byte == UInt8(ascii: "'") || byte == UInt8(ascii: "\"") {
+        rest.removeFirst()
+        kept.append(UInt8(ascii: "'"))
+        while let next = rest.popFirst(), next != byte {
+          kept.append(next == UInt8(ascii: "\\") ? rest.popFirst() ?? next : next)
+        }
+      } else {
+        rest.removeFirst()
+        let isCapital: Bool = byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z")
+        if byte > UInt8(ascii: " "), byte != UInt8(ascii: ";") { kept.append(isCapital ? byte + 32 : byte) }
+      }
+    }
+    for words in ["ifnotexists", "orreplace"] {
+      guard let start = kept.indices.prefix(24).first(where: { kept[$0...].starts(with: words.utf8) }) else { continue }
+      kept.removeSubrange(start..<start + words.utf8.count)
+    }
+    return kept
+  }
+}
