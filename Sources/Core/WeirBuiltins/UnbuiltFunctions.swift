@@ -159,11 +159,10 @@ extension StandardCatalog {
           """),
     ],
     plugIns: """
-      amdHistory amdQuote Arrow ASTTrader aws Backtest CSM ctp ctpMini DataFeed efh EncoderDecoder feather fileLog
-      filterPicker gp gurobi hbase hdf5 hdfs httpClient input insight kafka kdb LDAP lgbm LibTorch mat
-      MatchingEngine MatchingEngineSimulator MDL mongodb mqtt mseed mysql nsq odbc opc opcua orc
-      OrderManagementEngine parquet pulsar py QuantLib QuickFix rabbitmq redis RocketMQ rtseis SchemalessWriter
-      SevenZip signal SimulatedExchangeEngine SSEQuotationFile streamFrame svm TCPSocket tf UniqueID WebSocket
-      WindTDF xgboost XTP zip zlib zmq
+      amdHistory amdQuote Arrow ASTTrader aws CSM ctp ctpMini DataFeed efh EncoderDecoder fileLog filterPicker gp
+      gurobi hbase hdf5 hdfs input insight kdb LDAP lgbm LibTorch mat MatchingEngine MDL mongodb mseed nsq opc opcua
+      orc OrderManagementEngine pulsar py QuantLib QuickFix rabbitmq redis RocketMQ rtseis SchemalessWriter SevenZip
+      SimulatedExchangeEngine SSEQuotationFile streamFrame svm TCPSocket tf UniqueID WebSocket WindTDF xgboost XTP
+      zip zlib zmq
       """)
 }

@@ -25,6 +25,7 @@ package enum LanguageCatalog {
     WireCatalog.extension, ParquetCatalog.extension, EventCatalog.extension, BacktestCatalog.extension,
     MQTTCatalog.extension, ODBCCatalog.extension, StoreChecks.extension, GraphCatalog.extension,
     Extension(topics: [FunctionTopic("Streams", [streamTopology]).forEveryone]),
+    Extension(topics: [FunctionTopic("Files", plugInFunctions).forEveryone]),
   ]
 
   package static let declarations = StandardCatalog.declarations + extensions.flatMap(\.topics).flatMap(\.functions)

@@ -1,24 +1,42 @@
+import Synchronization
+
 /// Hides the passwords of outgoing connections in scripts that errors and status tables show.
 ///
 ///     Secrets.masked("notify('ws://ann:pw@host')")  // notify('ws://ann:**@host')
 ///
 /// It does not use the lexer, because the script may be invalid. Each hidden character becomes `*`, so columns stay.
 package enum Secrets {
-  /// The functions whose strings may be passwords or tokens, without their modules. A script's own function of such
-  /// a name counts too: a text does not show whether its session has run `use mqtt`.
-  private static let functions: Set<String> = [
-    "connect", "subscribe", "httpGet", "httpPost", "httpPut", "httpDelete", "sendEmail",
-  ]
+  /// The secrets that plug-ins have declared.
+  private struct Declared {
+    var qualifiedFunctions: Set<String> = []
+    /// The same functions without their modules. A script's own function of such a name counts too: a text does not
+    /// show whether its session has run `use`.
+    var functions: Set<[UInt8]> = []
+    var keys: Set<[UInt8]> = []
+  }
+
+  /// The declarations belong to the process, because a text is also shown where its session is not known.
+  private static let declared = Mutex(Declared())
   private static let words = ["pass", "pwd", "secret", "token", "authorization", "key=", "signature=", "sig="].map {
     Array($0.utf8)
   }
   private static let star = UInt8(ascii: "*")
 
-  /// Whether a function, named with its module, takes passwords.
-  static func areTaken(by name: String) -> Bool {
-    ["mqtt::", "httpClient::", "odbc::", "mysql::"]
-      .contains { name.hasPrefix($0) && functions.contains(String(name.dropFirst($0.count))) }
+  /// Adds the secrets of the plug-ins of a new catalog.
+  static func declare(_ plugIns: [PlugIn]) {
+    declared.withLock { declared in
+      for plugIn in plugIns {
+        for function in plugIn.secretFunctions {
+          declared.qualifiedFunctions.insert("\(plugIn.name)::\(function)")
+          declared.functions.insert(Array(function.utf8))
+        }
+        for key in plugIn.secretKeys { declared.keys.insert(Array(key.utf8)) }
+      }
+    }
   }
+
+  /// Whether a function, named with its module, takes passwords.
+  static func areTaken(by name: String) -> Bool { declared.withLock { $0.qualifiedFunctions.contains(name) } }
 
   /// Whether the name of a parameter says that it takes a secret, as `password`, `newPwd` and `apiKey` do.
   static func areNamed(by parameter: FunctionParameter) -> Bool {
@@ -41,8 +59,8 @@ package enum Secrets {
     return words.contains { word in lower.indices.contains { lower[$0...].starts(with: word) } }
   }
 
-  /// Hides the secrets of URLs, and the strings in calls of these functions. A script with such a call also loses the
-  /// strings that follow a word like `password` on their line.
+  /// Hides the secrets of URLs, and the strings in calls of these functions. A script with such a call, or with a
+  /// secret key, also loses the strings that follow that key or a word like `password` on their line.
   package static func masked(_ script: String) -> String {
     masked(script) { bytes, isHidden in
       hideURLs(bytes, &isHidden)
@@ -100,24 +118,26 @@ package enum Secrets {
     if hasSource { for hidden in values.joined() { isHidden[hidden] = true } }
   }
 
-  /// - Returns: whether the script calls one of the functions.
+  /// - Returns: whether the script calls one of the functions, or has one of the keys.
   private static func hideStrings(_ bytes: [UInt8], _ isHidden: inout [Bool], afterWords: Bool) -> Bool {
     var index = 0
     /// The open brackets of the call.
     var depth = 0
     var hidesLine = false
     var hasCall = false
+    let known: Declared = declared.withLock { $0 }
     while index < bytes.count {
       let byte = bytes[index]
       let isQuoted = "\"'`".utf8.contains(byte)
       let token = isQuoted ? content(ofStringAt: index, bytes) : bytes[index...].prefix(while: isWordByte)
       let next = isQuoted ? token.endIndex + (byte == UInt8(ascii: "`") ? 0 : 1) : max(token.endIndex, index + 1)
       // A string may be a script for `runScript`.
-      let isCall = callsFunction(token, in: bytes)
+      let isCall = calls(known.functions, token, in: bytes)
+      let isKey: Bool = isQuoted && known.keys.contains(Array(token))
       if isQuoted, depth > 0 || hidesLine || isCall { for hidden in token.indices { isHidden[hidden] = true } }
-      if afterWords, areSuggested(by: token) { hidesLine = true }
+      if afterWords, isKey || areSuggested(by: token) { hidesLine = true }
       if bytes[min(next, bytes.count) - 1] == UInt8(ascii: "\n") { hidesLine = false }
-      hasCall = hasCall || isCall
+      hasCall = hasCall || isCall || isKey
       index = next
       if isCall, !isQuoted, depth == 0 {
         // Behind the bracket, or behind the comma in `call(mqtt::connect, …)`.
@@ -133,13 +153,11 @@ package enum Secrets {
     return hasCall
   }
 
-  private static func callsFunction(_ token: ArraySlice<UInt8>, in bytes: [UInt8]) -> Bool {
+  private static func calls(_ functions: Set<[UInt8]>, _ token: ArraySlice<UInt8>, in bytes: [UInt8]) -> Bool {
     token.split(whereSeparator: { !isWordByte($0) }).contains { word in
-      guard word.count <= 10, functions.contains(String(decoding: word, as: UTF8.self)),
-        let next = bytes[word.endIndex...].first(where: { $0 != UInt8(ascii: " ") })
-      else { return false }
+      guard let next = bytes[word.endIndex...].first(where: { $0 != UInt8(ascii: " ") }) else { return false }
       let isQualified = bytes[..<word.startIndex].last == UInt8(ascii: ":")
-      return (isQualified ? "({," : "({").utf8.contains(next)
+      return (isQualified ? "({," : "({").utf8.contains(next) && functions.contains(Array(word))
     }
   }
 

@@ -36,7 +36,7 @@ package final class UnbuiltNames: Sendable {
   }
 
   private let groups: [Group]
-  /// Modules of functions that come with plug-ins, separated as the names of a group.
+  /// Modules of functions that come with plug-ins which Weir lacks, separated as the names of a group.
   private let plugIns: String
   /// The group of each name; made at the first question, which most scripts never ask.
   private let groupOfName = Mutex<[String: Int]>([:])
@@ -67,15 +67,10 @@ package final class UnbuiltNames: Sendable {
     group(of: name).map { UnbuiltFunction(name: name, advice: $0.advice) }
   }
 
-  /// `kafka::producer`; nil where no plug-in has the module's name.
+  /// A function such as `redis::connect`; nil where no missing plug-in has the module's name.
   func function(_ name: String, ofPlugIn module: String) -> UnbuiltFunction? {
     guard UnbuiltNames.words(plugIns.lowercased()).contains(module.lowercased()) else { return nil }
-    let advice =
-      ["Backtest", "MatchingEngineSimulator"].contains(module)
-      ? "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
-      : ["feather", "httpclient", "mqtt", "mysql", "odbc", "parquet", "signal"].contains(module.lowercased())
-        ? "`.search \(module)` lists the functions that are built"
-        : "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
+    let advice = "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
     return UnbuiltFunction(name: "\(module)::\(name)", advice: advice)
   }
 }

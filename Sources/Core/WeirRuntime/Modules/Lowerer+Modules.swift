@@ -89,7 +89,7 @@ extension Lowerer {
       if let function = session.catalog.function("\(moduleName)::\(name.text)") {
         return ConstantNode(.function(function), span: span)
       }
-      if let function = session.catalog.unbuilt.function(name.text, ofPlugIn: moduleName) {
+      if let function = session.catalog.unbuiltFunction(name.text, ofPlugIn: moduleName) {
         return ConstantNode(.function(function), span: span)
       }
       let isType = TypeDesignator.read(named: name.text.uppercased()) != nil

@@ -21,7 +21,7 @@ package struct Extension<Subcommand: Sendable>: Sendable {
 
 package typealias LanguageExtension = Extension<Never>
 
-/// A place where the core calls an extension. At most one extension takes each place.
+/// A place where the core calls an extension. At most one extension takes each place, except `plugIns`.
 package enum ExtensionHook: Sendable {
   /// Opens the files that a string after `from` names, as a table.
   case files(@Sendable (String, SessionContext) throws -> Cell)
@@ -40,6 +40,8 @@ package enum ExtensionHook: Sendable {
   case graphs(GraphHooks)
   /// The limits of DolphinDB.
   case serverRules(any ServerRules)
+  /// The plug-ins that the extension has built in, with their secrets.
+  case plugIns([PlugIn])
 }
 
 /// Families of functions under one heading of the reference.

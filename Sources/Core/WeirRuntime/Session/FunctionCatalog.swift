@@ -37,6 +37,8 @@ package final class FunctionCatalog: Sendable {
   private let made: Mutex<[BuiltinFunction?]>
   /// The names by their small letters; empty until a query asks.
   private let spellings = Mutex<[String: String]>([:])
+  /// The plug-ins of all extensions.
+  package let plugIns: [PlugIn]
 
   package init(
     _ declarations: [Builtin], queries: @escaping @Sendable (Lowerer) -> any QueryLowering,
@@ -58,6 +60,8 @@ package final class FunctionCatalog: Sendable {
     copyCheck = hooks.compactMap { if case .copyCheck(let make) = $0 { make } else { nil } }.first
     serverRules = hooks.compactMap { if case .serverRules(let rules) = $0 { rules } else { nil } }.first
     graphs = hooks.compactMap { if case .graphs(let graphs) = $0 { graphs } else { nil } }.first
+    plugIns = hooks.flatMap { if case .plugIns(let plugIns) = $0 { plugIns } else { [PlugIn]() } }
+    Secrets.declare(plugIns)
     self.helpText = helpText
     self.isUnlisted = isUnlisted
     self.isWeirOnly = isWeirOnly

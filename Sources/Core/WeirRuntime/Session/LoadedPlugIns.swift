@@ -11,20 +11,12 @@ package final class LoadedPlugIns: SiteService {
 
   private let list = Mutex<[Entry]>([])
 
-  /// DolphinDB's spellings of the names that are not all lower case, or that differ from the name of their file.
-  private static let spellings: [String: String] = [
-    "backtest": "Backtest", "matchingenginesimulator": "MatchingEngineSimulator", "httpclient": "httpClient",
-    "mqttclient": "mqtt",
-  ]
-
   package static func of(_ site: Site) -> LoadedPlugIns { site.services.service { LoadedPlugIns() } }
 
   package var entries: [Entry] { list.withLock { $0 } }
 
-  /// - Parameter name: in lower case.
-  package func add(_ name: String, by session: SessionContext) {
-    let entry = Entry(
-      name: Self.spellings[name] ?? name, user: session.user, localNanoseconds: session.host.clock.localNanoseconds())
+  package func add(_ plugIn: PlugIn, by session: SessionContext) {
+    let entry = Entry(name: plugIn.name, user: session.user, localNanoseconds: session.host.clock.localNanoseconds())
     list.withLock { list in if !list.contains(where: { $0.name == entry.name }) { list.append(entry) } }
   }
 

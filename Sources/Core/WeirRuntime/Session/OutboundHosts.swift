@@ -39,7 +39,7 @@ extension SessionContext {
   /// Whether the session reaches only `outboundHosts`: it is remote, or belongs to a program with the Swift library.
   package var needsOutboundHosts: Bool { isRemote || site.settings.connector == nil }
 
-  /// Checks an outgoing connection of `mqtt::` or `httpClient::`.
+  /// Checks an outgoing connection of a plug-in.
   /// - Throws: `.unsupported` in a simulation, and for a host that this session may not reach; for such a host
   ///   `<NoPrivilege>` under a restricting policy.
   package func requireConnection(to address: ServerAddress) throws {

@@ -12,7 +12,7 @@ package enum ParquetCatalog {
   package static var `extension`: LanguageExtension {
     Extension(
       topics: [FunctionTopic("Files", declarations, FeatherCatalog.declarations).forEveryone],
-      hooks: [.files { try FileSources.open($0, in: $1) }])
+      hooks: [.files { try FileSources.open($0, in: $1) }, .plugIns([PlugIn("parquet"), PlugIn("feather")])])
   }
 
   package static let declarations: [Builtin] = [
@@ -52,8 +52,6 @@ package enum ParquetCatalog {
         return .missing
       }
     }.takingParts(0),
-    plugInFunction("loadPlugin(filePath)"),
-    plugInFunction("installPlugin(pluginName, [pluginVersion], [pluginServerAddr])"),
   ]
 
   private static let loadParameters = "(fileName, [schema], [columnsToLoad], [startRowGroup], [rowGroupNum])"
@@ -115,27 +113,6 @@ package enum ParquetCatalog {
       sources.append(DataSource(CodeObject(.expression(Expression(.call(embedded(.function(loader)), arguments))))))
     }
     return .vector(DataSourceArguments.tuple(sources))
-  }
-
-  private static let plugIns =
-    "\"parquet\", \"feather\", \"Backtest\", \"odbc\", \"mysql\", \"mqtt\", \"httpClient\" and \"signal\""
-
-  private static func plugInFunction(_ signature: String) -> Builtin {
-    Builtin(signature) { call in
-      let name = try call.string(0)
-      let file = String(name.lowercased().split(separator: "/").last ?? "")
-      let builtIn = [
-        "parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient", "odbc",
-        "mysql", "signal",
-      ]
-      guard let plugIn = builtIn.first(where: { file == $0 || file == "plugin\($0).txt" }) else {
-        throw KernelError(
-          .unsupported, "\(call.name): \(UnbuiltFunction.noPlugIns); \(plugIns) are built in, got '\(name)'",
-          cause: .notBuilt)
-      }
-      if call.name == "loadPlugin" { LoadedPlugIns.of(call.session.site).add(plugIn, by: call.session) }
-      return .missing
-    }.givingWay
   }
 
   private static func naming(_ call: borrowing Call, _ body: () throws -> Cell) throws -> Cell {

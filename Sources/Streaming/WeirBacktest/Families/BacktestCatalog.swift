@@ -8,7 +8,10 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-in Backtest.
 package enum BacktestCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("Backtests", declarations.callable(by: .jobOwners))])
+    let advice: String = "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
+    return Extension(
+      topics: [FunctionTopic("Backtests", declarations.callable(by: .jobOwners))],
+      hooks: [.plugIns([PlugIn("Backtest", advice: advice), PlugIn("MatchingEngineSimulator", advice: advice)])])
   }
 
   package static let declarations: [Builtin] = runs + orders + results

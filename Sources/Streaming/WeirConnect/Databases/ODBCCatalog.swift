@@ -11,7 +11,9 @@ package enum ODBCCatalog {
   package static var `extension`: LanguageExtension {
     // A source of ODBC does not show which host or file it reaches.
     let odbc: [Builtin] = declarations.callable(by: .unrestricted)
-    return Extension(topics: [FunctionTopic("ODBC and MySQL", odbc, MySQLCatalog.declarations).forEveryone])
+    return Extension(
+      topics: [FunctionTopic("ODBC and MySQL", odbc, MySQLCatalog.declarations).forEveryone],
+      hooks: [.plugIns([PlugIn("odbc", secretFunctions: ["connect"]), PlugIn("mysql", secretFunctions: ["connect"])])])
   }
 
   /// The lowest level of the lines that these functions write to a site's `logFile`.

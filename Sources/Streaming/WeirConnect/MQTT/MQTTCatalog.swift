@@ -8,9 +8,13 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-in mqtt.
 package enum MQTTCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(
+    let plugIns: [PlugIn] = [
+      PlugIn("mqtt", fileName: "MQTTClient", secretFunctions: ["connect", "subscribe"]),
+      PlugIn("httpClient", secretFunctions: ["httpGet", "httpPost", "httpPut", "httpDelete", "sendEmail"]),
+    ]
+    return Extension(
       topics: [FunctionTopic("MQTT and HTTP", declarations, HTTPCatalog.declarations).forEveryone],
-      hooks: [.urls { try ObjectDisk.locate($0, in: $1) }])
+      hooks: [.urls { try ObjectDisk.locate($0, in: $1) }, .plugIns(plugIns)])
   }
 
   package static let declarations: [Builtin] = [
