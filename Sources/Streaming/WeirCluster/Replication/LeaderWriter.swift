@@ -56,6 +56,20 @@ final class LeaderWriter: RowTarget {
   }
 }
 
+extension LeaderWriter: ReadableRows {
+  /// The rows of the leader. An earlier append whose outcome was unknown is among them, or will never take effect.
+  func readableRows() throws -> TableSnapshot? {
+    try cluster.whileTaken {
+      _ = try group.commit(.noop, for: node, isRepeatable: true)
+      return cluster.loop.perform {
+        group.latestReplica.flatMap { id in
+          streamID == nil ? group.machine(of: id).versions.table(name) : group.table(name, on: id)?.table
+        }?.snapshot
+      }
+    }
+  }
+}
+
 extension ClusterLink {
   func replicatedTable(_ name: String, for session: SessionContext) throws -> (any RowTarget)? {
     try LeaderWriter(name, in: try cluster(), for: session)

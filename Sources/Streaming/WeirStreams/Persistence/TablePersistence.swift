@@ -108,6 +108,10 @@ extension Table {
     return try files.rows(from: offset, rowsWanted: rowsMax)?.columns
   }
 
+  /// Returns when the rows of a persisted stream table are on its disk, also with `asynWrite`.
+  /// - Throws: `.io`, `.interrupted`
+  package func makeRowsDurable() throws { try (sink as? TablePersistence)?.makeDurable(isLarge: false) }
+
   /// Nil for a table without rows on disk.
   package var firstOffsetOnDisk: Int? {
     guard let offsets = (sink as? TablePersistence)?.files.offsets, !offsets.isEmpty else { return nil }
