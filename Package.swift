@@ -155,10 +155,10 @@ var targets: [Target] = [
     "WeirBacktest", in: "Streaming", hot,
     imports: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
   module(
-    "WeirConnect", in: "Streaming", standard,
+    "WeirConnect", in: "Streaming", hot,
     imports: [
       "WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables",
-      "WeirHost",
+      "WeirHost", "WeirWire", "WeirRunning",
     ]),
   module(
     "WeirGraphs", in: "Streaming", hot + compact,

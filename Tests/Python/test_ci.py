@@ -68,7 +68,7 @@ def test_portable_knows_arguments_and_sql(tmp_path: Path) -> None:
 def test_an_expected_error_is_no_typo(tmp_path: Path) -> None:
     passing = ['throw "no"', "select nothing from t", 'runScript("vwpa(1)")', 'runScript("f((")', "mavg(1)"]
     failing = ["vwpa(1 2)", "mavg(1 2 3, (0", "select vwpa(v) from t", "createGPLearnEngine(1)", "1"]
-    failing += ['redis::connect("h")', "each(redis::load, 1 2)", "f = kafka::producer; f(1)", 'loadPlugin("redis")']
+    failing += ['redis::connect("h")', "each(redis::load, 1 2)", "f = pulsar::producer; f(1)", 'loadPlugin("redis")']
     failing += ["select redis::load(v) from t", "select other::load(v) from t", "other::load(1)", "t.v.hdf5::ls()"]
     failing.append('getJobReturn(submitJob("a", "a", loadPlugin, "redis"), true)')
     failing.append('throw "no"\n@tesing: case="sum"\nassert 1, false')

@@ -80,7 +80,8 @@ import WeirRuntime
   private static let skipped: Set = [
     "exit", "login", "logout", "sleep", "xdb", "hape", "mqtt::connect", "mqtt::subscribe", "httpClient::httpGet",
     "httpClient::httpPost", "httpClient::httpPut", "httpClient::httpDelete", "httpClient::sendEmail",
-    "mysql::connect", "odbc::connect", "odbc::query", "odbc::execute", "odbc::append",
+    "mysql::connect", "odbc::connect", "odbc::query", "odbc::execute", "odbc::append", "kafka::producer",
+    "kafka::consumer", "kafka::getMetadata",
   ]
 
   @Test(arguments: targets)

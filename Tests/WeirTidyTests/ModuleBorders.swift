@@ -28,7 +28,7 @@ enum ModuleBorders {
     "WeirEvents": ["WeirWire"],
     "WeirBacktest": ["WeirStreams"],
     "WeirGraphs": ["WeirStreams", "WeirAdmin"],
-    "WeirConnect": ["WeirStreams", "WeirBuiltins"],
+    "WeirConnect": ["WeirWire", "WeirBuiltins"],
     "Weir": [
       "WeirScience", "WeirAdmin", "WeirCluster", "WeirPortability", "WeirWide", "WeirSearch", "WeirEvents",
       "WeirBacktest", "WeirArrow", "WeirConnect", "WeirGraphs", "CWeir",

@@ -195,6 +195,9 @@ static const WeirManualPage pages[] = {
   {"connections", (const unsigned char[]){
 #embed "../../../docs/connections.md" suffix(, 0)
   }},
+  {"kafka", (const unsigned char[]){
+#embed "../../../docs/kafka.md" suffix(, 0)
+  }},
   {"odbc-mysql", (const unsigned char[]){
 #embed "../../../docs/odbc-mysql.md" suffix(, 0)
   }},

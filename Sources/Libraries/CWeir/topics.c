@@ -46,6 +46,9 @@ static const WeirHelpTopic topics[] = {
   {"joins", (const unsigned char[]){
 #embed "Topics/joins.txt" suffix(, 0)
   }},
+  {"kafka", (const unsigned char[]){
+#embed "Topics/kafka.txt" suffix(, 0)
+  }},
   {"learning", (const unsigned char[]){
 #embed "Topics/learning.txt" suffix(, 0)
   }},

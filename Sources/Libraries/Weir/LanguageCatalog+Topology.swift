@@ -14,6 +14,7 @@ extension LanguageCatalog {
       nodes += [StreamNode(stream, sinks: sinks)] + sinks
     }
     nodes += MQTTBoard.of(call.session).nodes(for: call.session)
+    nodes += KafkaBoard.of(call.session).nodes(for: call.session)
     nodes += seriesTables(around: nodes)
     var columns = StatusColumns(nodes)
     try columns.text("id") { $0.id }
@@ -40,6 +41,11 @@ extension LanguageCatalog {
   /// The counts of MQTT's subscriptions, for the server, which does not import their module.
   package static func mqttCounts(in session: SessionContext) -> [(id: String, queued: Int, dropped: Int, failed: Int)] {
     MQTTBoard.of(session).messageCounts
+  }
+
+  /// The counts of Kafka's jobs, for the server.
+  package static func kafkaCounts(in session: SessionContext) -> [(name: String, lag: Int, done: Int, failed: Int)] {
+    KafkaBoard.of(session).messageCounts
   }
 
   /// Nodes for the tables that are read or written and not shared, such as time-series tables.

@@ -23,7 +23,7 @@ package enum LanguageCatalog {
     ScienceCatalog.extension, AdminCatalog.extension, StreamCatalog.extension, SeriesCatalog.extension,
     PortabilityRule.extension, ClusterCatalog.extension, WideCatalog.extension, SearchCatalog.extension,
     WireCatalog.extension, ParquetCatalog.extension, EventCatalog.extension, BacktestCatalog.extension,
-    MQTTCatalog.extension, ODBCCatalog.extension, StoreChecks.extension, GraphCatalog.extension,
+    MQTTCatalog.extension, KafkaCatalog.extension, ODBCCatalog.extension, StoreChecks.extension, GraphCatalog.extension,
     Extension(topics: [FunctionTopic("Streams", [streamTopology]).forEveryone]),
     Extension(topics: [FunctionTopic("Files", plugInFunctions).forEveryone]),
   ]

@@ -226,7 +226,7 @@ export class Streams {
       stream:
         "select stream_name, db_name, status, message, late_rows, target_db, target_table, `trigger`, `watermark`, " +
         "create_time, sql from information_schema.ins_streams",
-      source: "mqtt::getSubscriberStat()",
+      source: detail === "kafka" ? "kafka::getJobStat()" : "mqtt::getSubscriberStat()",
       sink:
         detail === "notify"
           ? "select stream_name, status, notify_sent, notify_queued, notify_dropped, notify_error " +

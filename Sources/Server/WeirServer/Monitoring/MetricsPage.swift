@@ -32,6 +32,7 @@ struct MetricsPage {
     addMemoryUses(streams, in: session)
     addStreams(streams, now: session.host.clock.monotonicNanoseconds())
     addMQTT(LanguageCatalog.mqttCounts(in: session))
+    addKafka(LanguageCatalog.kafkaCounts(in: session))
     for metric in SeriesSite.of(session).storageFigures.metrics {
       add(metric.name, type: metric.type, metric.help, [([:], "\(metric.value)")])
     }
@@ -106,6 +107,13 @@ struct MetricsPage {
     add("mqtt_queued_messages", type: "gauge", "Messages that wait.", samples(subscriptions.map(\.queued)))
     add(counter: "mqtt_dropped_messages", "Messages that no handler got.", samples(subscriptions.map(\.dropped)))
     add(counter: "mqtt_failed_messages", "Messages that were rejected.", samples(subscriptions.map(\.failed)))
+  }
+
+  private mutating func addKafka(_ jobs: [(name: String, lag: Int, done: Int, failed: Int)]) {
+    func samples(_ values: [Int]) -> [Sample] { zip(jobs, values).map { (["action": $0.name], "\($1)") } }
+    add("kafka_lag_messages", type: "gauge", "Messages that are not in the table yet.", samples(jobs.map(\.lag)))
+    add(counter: "kafka_processed_messages", "Messages that the table has taken.", samples(jobs.map(\.done)))
+    add(counter: "kafka_failed_messages", "Messages that were rejected.", samples(jobs.map(\.failed)))
   }
 
   private mutating func addSubscriptions(_ subscriptions: [StreamHub.SubscriptionLag]) {

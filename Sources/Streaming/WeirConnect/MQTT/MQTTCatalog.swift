@@ -55,7 +55,8 @@ package enum MQTTCatalog {
       return .missing
     }.callable(by: .jobOwners),
     Builtin("mqtt::getSubscriberStat()") { try subscriberTable($0.session) }.callable(by: .jobOwners),
-    Builtin("mqtt::getBadMessages()") { try badMessageTable($0.session) }.callable(by: .jobOwners),
+    Builtin("mqtt::getBadMessages()") { try MessageLog.badMessageTable($0.session, hasPositions: false) }
+      .callable(by: .jobOwners),
     Builtin("mqtt::createJsonParser(colTypes, colNames)") {
       .function(try MessageParser($0, names: try $0.strings(1), delimiters: nil).function)
     },
@@ -170,19 +171,6 @@ package enum MQTTCatalog {
     try columns.number("droppedPackets") { $0.log.counts.dropped }
     try columns.number("lostConnections") { $0.client.status.lostCount }
     try columns.number("stalls") { $0.log.counts.stalls }
-    return .table(try columns.table())
-  }
-
-  private static func badMessageTable(_ session: SessionContext) throws -> Cell {
-    let rows = MQTTBoard.of(session).subscriptions(for: session).flatMap { subscription in
-      subscription.log.counts.badMessages.map { (id: subscription.id, message: $0) }
-    }
-    var columns = StatusColumns(rows)
-    try columns.text("subscriptionId") { $0.id }
-    try columns.number("time", .timestamp) { Int($0.message.time / 1_000_000) }
-    try columns.text("topic") { $0.message.topic }
-    try columns.text("message") { $0.message.start }
-    try columns.text("error") { $0.message.error }
     return .table(try columns.table())
   }
 }

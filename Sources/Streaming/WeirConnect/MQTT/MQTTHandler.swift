@@ -27,14 +27,13 @@ final class MQTTHandler {
   /// Whether `target` is a table in memory, whose rows are lost when nothing else holds it.
   private var isInMemory = false
   private let parser: Function?
-  /// The shared tables and the engines that get the rows, with the test whether each is still there.
-  private var dependencies: [(name: String, exists: () -> Bool)] = []
+  private let dependencies: WatchedTargets
 
   /// Reads the arguments `parser` and `handler`.
   init(_ call: borrowing Call) throws {
     let (parserIndex, handlerIndex) = (call.index(of: "parser"), call.index(of: "handler"))
     let author = call.session
-    let session = SessionFactory(inheriting: author).makeSession(at: author.site, output: BackgroundOutput())
+    let session = author.makeHandlerSession()
     func own(_ function: Function) throws -> Function {
       try PortableCall(sharing: function, of: author).makeFunction(in: session)
     }
@@ -66,14 +65,7 @@ final class MQTTHandler {
       if instantTarget != nil { batchParser?.keepExactValues(for: try rows.columnShape()) }
     }
     targetIDs = DataflowTargets(of: call[handlerIndex], in: author).ids(in: author)
-    let (shared, engines) = (author.shared, EngineBoard.of(author))
-    for value in values where value.cell.rowTarget != nil {
-      if let engine = value.cell.object as? any NamedEngine {
-        dependencies.append(("the engine '\(engine.name)'", { engines.own(engine.name) === engine }))
-      } else if let name = shared.name(of: value.cell) {
-        dependencies.append(("the shared table '\(name)'", { shared.name(of: value.cell) != nil }))
-      }
-    }
+    dependencies = WatchedTargets(among: values, in: author)
   }
 
   /// The time-series table of `append!{table}` or `tableInsert{table}`. It gets its rows directly, because they would
@@ -90,7 +82,7 @@ final class MQTTHandler {
 
   /// The table or engine that was dropped, so that nobody would see the rows; nil while all are there.
   func lostTarget() -> String? {
-    if let lost = dependencies.first(where: { !$0.exists() }) { return lost.name }
+    if let lost = dependencies.lost { return lost }
     if case .tables(let function) = receiver, (function as? PartialFunction)?.writesToUnreachableTable == true {
       return "the table of its handler"
     }
@@ -145,10 +137,4 @@ final class MQTTHandler {
     _ = try FunctionCall.apply(function, session, .table(table))
     return rows.rowCount
   }
-}
-
-/// Sends the prints of a handler to the person who has subscribed.
-private final class BackgroundOutput: OutputSink {
-  func show(_ value: borrowing Cell, in session: SessionContext) {}
-  func print(_ text: String, value: borrowing Cell, in session: SessionContext) { session.printInBackground(text) }
 }

@@ -12,7 +12,7 @@ final class MQTTReader: @unchecked Sendable {
   private let topic: String
   private let qos: Int
   private let options: MQTTClient.Options
-  private let log: MQTTLog
+  private let log: MessageLog
   private let clock: any Clock
   /// Whether the handler takes many messages at once.
   private let prefersBatches: Bool
@@ -32,7 +32,7 @@ final class MQTTReader: @unchecked Sendable {
   /// The number of messages in one read that shows a burst.
   private static let burstCount = 4
 
-  init(topic: String, qos: Int, _ options: MQTTClient.Options, _ handler: MQTTHandler, _ log: MQTTLog) {
+  init(topic: String, qos: Int, _ options: MQTTClient.Options, _ handler: MQTTHandler, _ log: MessageLog) {
     self.topic = topic
     self.qos = qos
     self.options = options

@@ -13,7 +13,7 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
   /// Nanoseconds of the local clock.
   let created: Int64
   let client: MQTTClient
-  let log: MQTTLog
+  let log: MessageLog
   private let handler: MQTTHandler
   private let reader: MQTTReader
 
@@ -29,7 +29,8 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
     self.handler = handler
     user = handler.session.user
     created = handler.session.host.clock.localNanoseconds()
-    log = MQTTLog(name: "\(client.options.address)/\(topic)", session: handler.session)
+    log = MessageLog(
+      of: "the MQTT subscription to \(client.options.address)/\(topic)", module: "mqtt", session: handler.session)
     reader = MQTTReader(topic: topic, qos: qos, client.options, handler, log)
   }
 
@@ -46,7 +47,7 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
   }
 
   var node: StreamNode {
-    var node = StreamNode(.source, "\(log.name) (\(id))", detail: "mqtt")
+    var node = StreamNode(.source, "\(client.options.address)/\(topic) (\(id))", detail: "mqtt")
     let (counts, status) = (log.counts, self.status)
     node.targets = handler.targetIDs
     node.rows = counts.rows
@@ -123,7 +124,7 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
 
   private func run() {
     var batch = MessageBatch()
-    while queue.take(into: &batch, milliseconds: MQTTLink.stepMilliseconds) {
+    while queue.take(into: &batch, until: Deadline(milliseconds: MQTTLink.stepMilliseconds)) {
       guard hasTarget(), batch.count > 0 else { continue }
       if !handleTogether(batch) { handleEach(batch) }
     }

@@ -71,7 +71,7 @@ struct MessageParser: FunctionObject {
   func columns(of records: inout RecordColumns, in session: SessionContext) throws -> [Vector] {
     if records.hasLostInstant {
       session.site.notifyOnce([
-        "an MQTT message has a time in the hour that \(session.messageZone.name) repeats, and its local time also "
+        "a message has a time in the hour that \(session.messageZone.name) repeats, and its local time also "
           + "stands for the hour before; run `set timezone 'UTC'`, or subscribe a time-series table directly"
       ])
     }
@@ -103,23 +103,22 @@ struct MessageFormatter: FunctionObject {
 
   func invoke(_ call: borrowing Call) throws -> Cell {
     let session = call.session
-    func builtin(_ name: String) throws -> Function {
-      guard let function = session.catalog.function(name) else { throw KernelError(.name, "`\(name)` is missing") }
-      return function
-    }
     let given = try call.table(0).snapshot
     try Self.reportRepeatedTimes(in: given, session)
     // A CHAR is written as a number, as the vendor's plug-in does.
     let rows = try TableSnapshot(
       names: given.names, columns: try given.columns.map { $0.rowType == .char ? try $0.cast(to: .short) : $0 })
-    guard let delimiters else { return try FunctionCall.apply(try builtin("toStdJson"), session, .table(Table(rows))) }
+    guard let delimiters else {
+      return try FunctionCall.apply(try session.builtin(named: "toStdJson"), session, .table(Table(rows)))
+    }
     guard patterns.isEmpty || patterns.count == rows.columns.count else {
       throw KernelError.shape(
         "the formatter has \(patterns.count) formats, and the table \(rows.columns.count) columns")
     }
     let columns = try rows.columns.enumerated().map { index, column -> Vector in
       guard !patterns.isEmpty, !patterns[index].isEmpty else { return try column.cast(to: .string) }
-      let texts = try FunctionCall.apply(try builtin("format"), session, .vector(column), .string(patterns[index]))
+      let texts = try FunctionCall.apply(
+        try session.builtin(named: "format"), session, .vector(column), .string(patterns[index]))
       return texts.vector ?? column
     }
     var message: [UInt8] = []

@@ -1,13 +1,12 @@
 import WeirHost
-import WeirTables
 
-/// The bounded queue between the network thread and the handler thread of a subscription.
+/// The bounded queue between the network thread and the handler thread of a subscription or a Kafka job.
 ///
 ///     // The network thread adds at most `room.count` messages.
 ///     let room = queue.awaitRoom(milliseconds: 50)
 ///     _ = queue.add(&received)
 ///     // The handler thread:
-///     while queue.take(into: &batch, milliseconds: 50) { _ = queue.complete(batch.count) }
+///     while queue.take(into: &batch, until: Deadline(milliseconds: 50)) { _ = queue.complete(batch.count) }
 ///
 /// A message counts against the limits until its handler has returned.
 final class MessageQueue: @unchecked Sendable {
@@ -31,10 +30,12 @@ final class MessageQueue: @unchecked Sendable {
   private var isClosed = false
   private var isDiscarded = false
   private var isFinished = false
+  /// Whether the handler is to take the waiting messages, however few they are.
+  private var isFlushing = false
 
-  init(followsHandler: Bool) {
+  init(followsHandler: Bool, countMax: Int = MessageQueue.countMax) {
     self.followsHandler = followsHandler
-    limit = followsHandler ? Self.countMin : Self.countMax
+    limit = followsHandler ? Self.countMin : countMax
   }
 
   /// The number of messages that are not completed.
@@ -73,6 +74,16 @@ final class MessageQueue: @unchecked Sendable {
     return isAdded
   }
 
+  /// Hands the waiting messages over at once, and waits until all are completed.
+  func flush(until deadline: Deadline) {
+    monitor.withLock {
+      isFlushing = true
+      monitor.wakeAll()
+      while added > completed, !deadline.isOver { monitor.wait(until: deadline) }
+      isFlushing = false
+    }
+  }
+
   /// Ends the input. The handler still gets the queued messages.
   func close() {
     monitor.withLock {
@@ -83,14 +94,17 @@ final class MessageQueue: @unchecked Sendable {
 
   // MARK: The handler thread
 
-  /// Replaces a completed batch by all waiting messages. If there are none, it first waits for some.
+  /// Replaces a completed batch by all waiting messages. It first waits for `count` of them, if they have room.
   /// - Returns: false at the end of the queue.
-  func take(into batch: inout MessageBatch, milliseconds: Int) -> Bool {
+  func take(into batch: inout MessageBatch, atLeast count: Int = 1, until deadline: Deadline) -> Bool {
     batch.removeAll()
     return monitor.withLock {
       if room.bytes <= 0 { monitor.wakeAll() }
       takenBytes = 0
-      if waiting.count == 0, !isClosed { monitor.wait(milliseconds: milliseconds) }
+      while waiting.count < (isFlushing || room.count <= 0 || room.bytes <= 0 ? 1 : count), !isClosed, !deadline.isOver
+      {
+        monitor.wait(until: deadline)
+      }
       swap(&waiting, &batch)
       takenBytes = batch.byteCount
       guard batch.count == 0, isClosed else { return true }
@@ -138,65 +152,5 @@ final class MessageQueue: @unchecked Sendable {
       while !isFinished, !deadline.isOver { monitor.wait(until: deadline) }
       return isFinished ? nil : added + completed
     }
-  }
-}
-
-/// The topics and payloads of some messages, in one buffer.
-struct MessageBatch {
-  /// The offsets of a message in `bytes`.
-  private struct Entry {
-    var topic: Int
-    var payload: Int
-    var end: Int
-    /// Whether the message is too large, so that only its start is kept.
-    let isTruncated: Bool
-  }
-
-  private var bytes: [UInt8] = []
-  private var entries: [Entry] = []
-
-  private static let payloadBytesMax = 16 << 20
-  private static let excerptBytes = 4096
-
-  var count: Int { entries.count }
-  var byteCount: Int { bytes.count }
-
-  mutating func add(topic: TextBytes, payload: TextBytes) {
-    let isTruncated = payload.count > Self.payloadBytesMax
-    let start = bytes.count
-    bytes.append(contentsOf: topic)
-    bytes.append(contentsOf: isTruncated ? TextBytes(rebasing: payload.prefix(Self.excerptBytes)) : payload)
-    entries.append(Entry(topic: start, payload: start + topic.count, end: bytes.count, isTruncated: isTruncated))
-  }
-
-  mutating func add(contentsOf other: MessageBatch) {
-    for var entry in other.entries {
-      entry.topic += bytes.count
-      entry.payload += bytes.count
-      entry.end += bytes.count
-      entries.append(entry)
-    }
-    bytes += other.bytes
-  }
-
-  mutating func removeAll() {
-    bytes.removeAll(keepingCapacity: bytes.count < 4 << 20)
-    entries.removeAll(keepingCapacity: true)
-  }
-
-  func topic(_ index: Int) -> String { ForeignBytes.text(Array(bytes[entries[index].topic..<entries[index].payload])) }
-
-  /// The start of a payload, for the list of bad messages.
-  func excerpt(_ index: Int) -> String {
-    ForeignBytes.text(Array(bytes[entries[index].payload..<entries[index].end].prefix(Self.excerptBytes)))
-  }
-
-  /// - Throws: `.value` for a message that is too large.
-  func withPayload<Value>(_ index: Int, _ body: (TextBytes) throws -> Value) throws -> Value {
-    let entry = entries[index]
-    guard !entry.isTruncated else {
-      throw KernelError.value("the message is larger than \(Self.payloadBytesMax >> 20) MiB")
-    }
-    return try bytes.withUnsafeBufferPointer { try body(TextBytes(rebasing: $0[entry.payload..<entry.end])) }
   }
 }

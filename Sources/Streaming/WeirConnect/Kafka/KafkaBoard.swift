@@ -1,0 +1,131 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirStreams
+
+/// The Kafka clients and jobs of a site. A job stays until `kafka::cancelSubJob`, whoever holds its value.
+package final class KafkaBoard: SiteService {
+  private struct PositionsReference: Sendable {
+    weak var positions: StoredPositions?
+  }
+
+  private struct State {
+    var clients: [KafkaClient] = []
+    var jobs: [KafkaJob] = []
+    var positions: [[String]: PositionsReference] = [:]
+    /// The first failed delivery of a producer that has ended without reporting it to a script.
+    var undelivered: KernelError?
+    var waitsForBrokers: Bool = false
+  }
+
+  private let state: Mutex<State> = Mutex(State())
+
+  /// Each client has a thread of Weir, and the library adds one for each broker.
+  private static let clientsMax: Int = 256
+
+  package static func of(_ session: SessionContext) -> KafkaBoard { session.site.services.service { KafkaBoard() } }
+
+  func makeClient(
+    _ kind: KafkaClient.Kind, _ settings: KafkaSettings, callback: Function?, in session: SessionContext
+  )
+    throws -> KafkaClient
+  {
+    guard state.withLock({ $0.clients.count }) < Self.clientsMax else {
+      throw KernelError.range("there can be \(Self.clientsMax) producers and consumers at most")
+    }
+    let client: KafkaClient = try KafkaClient(kind, settings, callback: callback, in: session)
+    state.withLock { $0.clients.append(client) }
+    do { try client.start { self.remove(client) } } catch {
+      remove(client)
+      throw KernelError(converting: error)
+    }
+    return client
+  }
+
+  private func remove(_ client: KafkaClient) {
+    let failure: KernelError? = client.context.events.takeUndelivered()
+    state.withLock { state in
+      state.undelivered = state.undelivered ?? failure
+      state.clients.removeAll { $0 === client }
+    }
+  }
+
+  /// The positions that the jobs of one table share.
+  func positions(of table: String, names: [String]) -> StoredPositions {
+    state.withLock { state in
+      let key: [String] = [table] + names
+      let positions = state.positions[key]?.positions ?? StoredPositions(names: names)
+      state.positions = state.positions.filter { $0.value.positions != nil }
+      state.positions[key] = PositionsReference(positions: positions)
+      return positions
+    }
+  }
+
+  /// - Throws: `.name` when another job has its name, and as `KafkaJob.start`.
+  func start(_ job: KafkaJob) throws {
+    try state.withLock { state in
+      guard !state.jobs.contains(where: { $0.name == job.name }) else {
+        throw KernelError(.name, "there is a job '\(job.name)' already")
+      }
+      try job.start()
+      state.jobs.append(job)
+    }
+  }
+
+  /// The jobs that the user of a session may see and cancel, oldest first.
+  func jobs(for session: SessionContext) -> [KafkaJob] {
+    state.withLock { $0.jobs }.filter { session.controlsClients(of: $0.user) }
+  }
+
+  /// Ends jobs, and waits for their last commits.
+  func cancel(_ jobs: [KafkaJob], isPatient: Bool) {
+    state.withLock { $0.jobs.removeAll { known in jobs.contains { $0 === known } } }
+    for job in jobs { job.reader.stop() }
+    guard let patience = jobs.first?.writer.session.site.settings.configuration.closeWaitMilliseconds else { return }
+    let drained: Deadline = Deadline(milliseconds: isPatient ? KafkaJob.drainMilliseconds : 0)
+    let deadline: Deadline = Deadline(milliseconds: isPatient ? patience : KafkaJob.drainMilliseconds)
+    for job in jobs { job.awaitEnd(drained: drained, deadline: deadline) }
+  }
+
+  /// The jobs in the graph of streams.
+  package func nodes(for session: SessionContext) -> [StreamNode] { jobs(for: session).map(\.node) }
+
+  /// The counts of messages of all jobs, whoever has made them.
+  package var messageCounts: [(name: String, lag: Int, done: Int, failed: Int)] {
+    state.withLock { $0.jobs }.map { ($0.name, $0.reader.lag, $0.log.counts.received, $0.log.counts.failed) }
+  }
+
+  package func checkRemoval(of name: String) {}
+  package func settle() {}
+  package func finish(isWanted: Bool) -> [ScriptError] { [] }
+
+  package func stopSources(isWanted: Bool) {
+    let jobs: [KafkaJob] = state.withLock { state in
+      state.waitsForBrokers = state.waitsForBrokers || isWanted
+      return state.jobs
+    }
+    cancel(jobs, isPatient: isWanted)
+  }
+
+  /// Handlers of stream tables may produce until all services have finished.
+  package func close() -> [ScriptError] {
+    stopSources(isWanted: false)
+    let (clients, isPatient): ([KafkaClient], Bool) = state.withLock { ($0.clients, $0.waitsForBrokers) }
+    for client in clients { client.close() }
+    let quickEnd: Deadline = Deadline(milliseconds: KafkaJob.drainMilliseconds)
+    for client in clients {
+      let patience: Int = client.context.events.session.site.settings.configuration.closeWaitMilliseconds
+      var left: Int32 = .max
+      while isPatient, !StopFlag.isRaised, case let count = client.library.queueLength(client.handle), count < left {
+        left = count
+        if client.end.wait(until: Deadline(milliseconds: patience), isInterruptible: true) { break }
+      }
+      guard !client.end.wait(until: quickEnd), client.kind == .producer else { continue }
+      // The flags 1 and 2 fail the messages that are queued and those that are on their way.
+      _ = client.library.purge(client.handle, 3)
+      if !client.end.wait(until: Deadline(milliseconds: KafkaJob.drainMilliseconds)) { remove(client) }
+    }
+    return state.withLock { $0.undelivered.take() }.map { [ScriptError($0.prefixed("kafka::produce: "), at: .none)] }
+      ?? []
+  }
+}

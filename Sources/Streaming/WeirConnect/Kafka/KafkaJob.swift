@@ -1,0 +1,111 @@
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// The value of `kafka::createSubJob`. One thread polls into a bounded queue and another empties it, so the consumer
+/// stays in its group however long the table takes.
+final class KafkaJob: SessionlessObject, TextRepresentable, @unchecked Sendable {
+  // Unchecked: all properties are constants.
+  let id: String
+  let name: String
+  let user: String
+  /// Nanoseconds of the local clock.
+  let created: Int64
+  let commitsBatches: Bool
+  let log: MessageLog
+  let reader: KafkaReader
+  let writer: KafkaWriter
+  private let end: Latch = Latch()
+
+  /// The time that a job gets for its queued messages when it ends. The broker keeps the others.
+  static let drainMilliseconds: Int = 1000
+
+  /// Reads the arguments of `kafka::createSubJob`, and the positions in its table.
+  init(_ call: borrowing Call, _ consumer: KafkaConsumer, id: String) throws {
+    let (author, parser): (SessionContext, Function) = (call.session, try call.function(2))
+    let (throttle, isTable): (Double, Bool) = (try call.double(4, default: 1), try call.bool(6, default: false))
+    let (batchSize, depth): (Int, Int) = (try call.int(7, default: 0), try call.int(8, default: 1_000_000))
+    guard (0...1e9).contains(throttle) else { throw call.invalid(4, "must be a number of seconds, from 0") }
+    guard depth > 0 else { throw call.invalid(8, "must be positive") }
+    guard parser.parameters.required <= (isTable ? 1 : 4), parser.parameters.most != 0 else {
+      throw call.invalid(2, isTable ? "must have one parameter" : "must have one to four parameters")
+    }
+    self.id = id
+    name = try call.string(3)
+    user = author.user
+    created = author.host.clock.localNanoseconds()
+    let byDefault: Bool = !consumer.client.commitsByItself
+    commitsBatches = call.has(5) && call[5].isNull ? byDefault : try call.bool(5, default: byDefault)
+    let session: SessionContext = author.makeHandlerSession()
+    let target: KafkaTarget = try KafkaTarget(call, for: session)
+    if let count = ((parser as? ObjectFunction)?.object as? MessageParser)?.fields.count, target.instants == nil,
+      let shape = target.parsedShape, count > shape.columns.count
+    {
+      throw call.invalid(2, "gives \(count) columns, and the table takes \(shape.columns.count)")
+    }
+    log = MessageLog(of: "the Kafka job \(name)", module: "kafka", session: session)
+    reader = KafkaReader(
+      consumer, MessageQueue(followsHandler: false, countMax: depth), log, target.positions,
+      commitsBatches: commitsBatches)
+    let options = KafkaWriter.Options(
+      isTable: isTable, batchSize: isTable ? max(0, batchSize) : 0, throttleSeconds: throttle)
+    let own: Function = try PortableCall(sharing: parser, of: author).makeFunction(in: session)
+    writer = KafkaWriter(name, own, target, options, reader, log, in: session)
+  }
+
+  var displayText: String { "<kafka job \(name)>" }
+  func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
+
+  var status: String {
+    if let ending = log.counts.ending { return "ended: \(ending)" }
+    return reader.isPaused.load(ordering: .relaxed) ? "paused" : reader.partitionCount > 0 ? "reading" : "unassigned"
+  }
+
+  var node: StreamNode {
+    var node: StreamNode = StreamNode(.source, name, detail: "kafka")
+    let counts: MessageLog.Counts = log.counts
+    node.targets = writer.target.nodeIDs
+    node.rows = counts.rows
+    node.backlogRows = reader.lag
+    node.failedRows = counts.failed + counts.dropped
+    if counts.ending != nil || counts.failed > counts.failedEarlier { node.error = counts.lastError?.text ?? "" }
+    return node
+  }
+
+  /// Starts both threads.
+  /// - Throws: `.value` if the consumer is in use, `.io` without a thread.
+  func start() throws {
+    let (consumer, threads): (KafkaConsumer, any Threads) = (reader.consumer, writer.session.host.threads)
+    try consumer.beginJob()
+    do {
+      _ = try threads.start(name: "weir kafka rows", stackBytes: sessionStackBytes) { self.writer.work() }
+      _ = try threads.start(name: "weir kafka poll", stackBytes: sessionStackBytes) { [self] in
+        consumer.client.chore.withLock { $0 = { [reader] in reader.measureLag() } }
+        reader.work()
+        consumer.client.chore.withLock { $0 = nil }
+        consumer.endJob()
+        end.open()
+      }
+    } catch {
+      reader.queue.close()
+      consumer.endJob()
+      throw KernelError(converting: error)
+    }
+  }
+
+  /// Waits for the last commit of a job whose reader was stopped.
+  /// - Parameters:
+  ///   - drained: the time after which the writer takes no further message.
+  ///   - deadline: the time after which its current call is interrupted.
+  func awaitEnd(drained: Deadline, deadline: Deadline) {
+    // A parser that cancels its own job cannot wait for itself.
+    guard SessionContext.ofTask.value !== writer.session else { return writer.stop() }
+    end.wait(until: drained, isInterruptible: true)
+    writer.stop()
+    guard !end.wait(until: deadline, isInterruptible: true) else { return }
+    writer.session.cancellation.request()
+    guard !end.wait(until: Deadline(milliseconds: StopFlag.isRaised ? 100 : Self.drainMilliseconds)) else { return }
+    log.notify("ends without its last commit, so the next reader may get some messages again")
+  }
+}
