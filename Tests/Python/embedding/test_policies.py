@@ -251,9 +251,10 @@ def test_only_the_listed_hosts_are_reached(host: weir.Session) -> None:
             f'xdb("127.0.0.1", {port})',
             f'mqtt::connect("127.0.0.1", {port})',
             f'mysql::connect("127.0.0.1", {port}, `u, `p, `d)',
+            f'kafka::getMetadata("127.0.0.1:{port}")',
         ]
         with host.session(policy=weir.Policy(hosts=[f"localhost:{port}", "127.0.0.1:1"])) as user:
-            assert [cause(user, script) for script in [get, *others]] == ["no-privilege"] * 5
+            assert [cause(user, script) for script in [get, *others]] == ["no-privilege"] * 6
         with host.session(policy=weir.Policy(hosts=f"127.0.0.1:{port}")) as user:
             assert user.run(get) == 200
             assert cause(user, f'loadText("http://127.0.0.1:{port}/moved.csv")') == "no-privilege"
