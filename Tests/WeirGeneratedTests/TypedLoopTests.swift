@@ -7,9 +7,10 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// Typed loops give what the nodes give: output, errors with their locations, and the variables at the end.
+/// Typed loops and their machine code give what the nodes give: output, errors with their locations, and the variables
+/// at the end.
 @Suite struct TypedLoopTests {
-  @Test(arguments: [false, true]) func randomLoopsRunAlikeBothWays(isInterrupted: Bool) {
+  @Test(arguments: [false, true]) func randomLoopsRunAlikeAllWays(isInterrupted: Bool) {
     var endings: Set<ScriptError.Kind?> = []
     var typedStatementCount = 0
     // Fewer rounds would not reach each kind of ending.
@@ -20,8 +21,8 @@ import WeirTables
       let byNodes = LoopRun(script, threshold: .max)
       #expect(byNodes.typedStatementCount == 0)
       endings.insert(byNodes.ending)
-      for threshold: UInt64 in [0, 7] {
-        let typed = LoopRun(script, threshold: threshold)
+      for (threshold, machineCode): (UInt64, Int) in [(0, .max), (7, .max), (0, 1)] {
+        let typed = LoopRun(script, threshold: threshold, machineCode: machineCode)
         typedStatementCount += typed.typedStatementCount
         #expect(typed.lines == byNodes.lines, "WEIR_TEST_SEED=\(Scale.seed), round \(round):\n\(script)")
       }
@@ -70,14 +71,16 @@ import WeirTables
     "v = 1..5; for (i in 0:5) { w = v; v[i] = 0; v[4 - i] += w[i] }; s = 0; for (x in v) { v[4] = 9; s += x }",
     "for (i in 9223372036854775800l..9223372036854775807l) s = i + 1; for (j in 5:1) t = j",
   ])
-  func unusualLoopsRunAlikeBothWays(script: String) {
+  func unusualLoopsRunAlikeAllWays(script: String) {
     let typed = LoopRun(script, threshold: 0)
     #expect(typed.lines == LoopRun(script, threshold: .max).lines)
+    #expect(typed.lines == LoopRun(script, threshold: 0, machineCode: 1).lines)
     #expect(typed.typedStatementCount > 0)
   }
 
-  @Test func anEndlessTypedLoopIsInterrupted() {
-    let run = LoopRun("n = 0; do { n += 1; if (n == 5000) z = interrupt(0) } while (true)", threshold: 0)
+  @Test(arguments: [Int.max, 1]) func anEndlessTypedLoopIsInterrupted(machineCode: Int) {
+    let script = "n = 0; do { n += 1; z = interrupt(n - 5000) } while (true)"
+    let run = LoopRun(script, threshold: 0, machineCode: machineCode)
     #expect(run.ending == .interrupted)
     #expect(run.lines.contains("n: INT 5000"))
   }
@@ -89,6 +92,7 @@ final class LoopRun: OutputSink {
   private(set) var lines: [String] = []
   private(set) var ending: ScriptError.Kind?
   private(set) var typedStatementCount = 0
+  private(set) var translationCount = 0
 
   /// `interrupt(0)` is Ctrl-C at a known moment. As a fast path for scalars, it is not followed by a check.
   private static let catalog = FunctionCatalog(
@@ -102,9 +106,11 @@ final class LoopRun: OutputSink {
       ) { $0[0].copy() }
     ], queries: Lowerer.withSQL)
 
-  init(_ script: String, threshold: UInt64, legacy: LegacyRules = .current) {
+  /// - Parameter machineCode: the session's `machineCodeThreshold`.
+  init(_ script: String, threshold: UInt64, machineCode: Int = .max, legacy: LegacyRules = .current) {
     let session = SessionContext(host: .system, catalog: Self.catalog, output: self)
     session.typedLoopThreshold = threshold
+    session.machineCodeThreshold = machineCode
     session.legacy = legacy
     do { try session.run(script, name: "loops") } catch {
       let error = ScriptError.list(error)[0]
@@ -113,6 +119,7 @@ final class LoopRun: OutputSink {
       lines.append("\(error.code) \(error) \(spans.map(\.range)) \(error.calls.entries.map(\.function))")
     }
     typedStatementCount = session.typedStatementCount
+    translationCount = session.translationCount
     for name in session.globals.definedNames {
       if let value = session.globals.value(name) { lines.append("\(name): \(Self.text(value))") }
     }

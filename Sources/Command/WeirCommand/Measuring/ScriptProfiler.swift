@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 /// `--profile`: a thread that samples the statements of all tasks each millisecond, and the reports of its samples.
@@ -16,6 +17,8 @@ final class ScriptProfiler: @unchecked Sendable {
   private static let stacksMax = 100_000
   private static let rowsMax = 15
   private static let sourceWidth = 60
+  /// A loop with fewer turns is not listed.
+  private static let turnCountMin: Int = 1_000
 
   /// Samples while `body` runs. The time is that of the machine, also under `--simulate`.
   func measure<Value>(_ body: () -> Value) throws(HostError) -> Value {
@@ -56,14 +59,35 @@ final class ScriptProfiler: @unchecked Sendable {
       [$0.title, $0.source.name]
     }
     let lines = rows(of: stacks, total: total, key: \.lineKey) { point in
-      let text = point.source.maskedLines(point.line...point.line)[0].drop(while: \.isWhitespace)
-      return [point.fileAndLine, text.prefix(Self.sourceWidth) + (text.count > Self.sourceWidth ? "…" : "")]
+      [point.fileAndLine, Self.excerpt(point.source, line: point.line)]
     }
     let heading = ["self ms", "self %", "total ms"]
-    return [
+    let parts: [String?] = [
       "Profile: \(Self.decimal(total / 100_000)) ms in scripts, jobs and handlers",
       Self.table([heading + ["function", "file"]] + functions), Self.table([heading + ["line", "source"]] + lines),
-    ].joined(separator: "\n\n")
+      loopTable,
+    ]
+    return parts.compactMap(\.self).joined(separator: "\n\n")
+  }
+
+  /// Whether the compiled loops with most turns run as machine code; nil without such loops.
+  private var loopTable: String? {
+    let loops: [LoopReport] = probes.loops.filter { $0.turnCount >= Self.turnCountMin }.sorted {
+      ($1.turnCount, $0.loop.source.name, $0.loop.number) < ($0.turnCount, $1.loop.source.name, $1.loop.number)
+    }
+    let rows: [[String]] = loops.prefix(Self.rowsMax).map { report in
+      var reason: String = report.reason ?? "none"
+      if let line = report.statement {
+        reason = "\(line.source.name):\(line.number) \(reason): \(Self.excerpt(line.source, line: line.number))"
+      }
+      return ["\(report.loop.source.name):\(report.loop.number)", report.isMachineCode ? "yes" : "no", reason]
+    }
+    return rows.isEmpty ? nil : TextColumns.text([["loop", "machine code", "obstacle"]] + rows, width: .max)
+  }
+
+  private static func excerpt(_ source: SourceText, line: Int) -> String {
+    let text: Substring = source.maskedLines(line...line)[0].drop(while: \.isWhitespace)
+    return text.prefix(sourceWidth) + (text.count > sourceWidth ? "…" : "")
   }
 
   /// The points that have one key form a row. A recursion counts once in its total.

@@ -41,7 +41,7 @@ package struct ExecutionState {
   /// The rows from which an expression goes to the `BlockEvaluator`.
   private(set) var blockedRowsMin = Int.max
   /// Turns of loops so far.
-  private var turnCount: UInt32 = 0
+  private(set) var turnCount: UInt32 = 0
   /// The turns after which a loop is compiled; `.max` for never.
   var typedLoopThreshold = TypedLoop.defaultThreshold
   /// The statements of loops that were compiled to typed instructions so far.
@@ -55,6 +55,10 @@ package struct ExecutionState {
   var failsOnWarnings = false
   /// Whether the caller computes all rows at once when the running step fails.
   var isTrial = false
+  /// The `MachineCodePolicy.defaultThreshold`, unless a test has set another.
+  var machineCodeThreshold: Int = MachineCodePolicy.defaultThreshold
+  /// How often loops were translated to machine code so far.
+  var translationCount: Int = 0
 
   /// The cells of the first segment: enough for about 1,000 nested calls.
   private static let firstCapacity = 1 << 13
@@ -170,7 +174,11 @@ package struct ExecutionState {
   /// Whether `checkCancellation` has something to do.
   @inline(__always) var needsAttention: Bool { attention.pointee.load(ordering: .relaxed) }
 
-  private static let turnsPerRest: UInt32 = 1 << 20
+  static let turnsPerRest: UInt32 = 1 << 20
+
+  /// The offsets of the fields that machine code needs for `countQuietTurn`.
+  static var turnCountOffset: Int { MemoryLayout<Self>.offset(of: \.turnCount).unsafelyUnwrapped }
+  static var attentionOffset: Int { MemoryLayout<Self>.offset(of: \.attention).unsafelyUnwrapped }
 
   /// Lets the other tasks of a simulation go on, and virtual time pass: a loop without end would stop them all.
   @inline(never)

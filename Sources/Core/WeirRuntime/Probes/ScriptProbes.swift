@@ -36,7 +36,7 @@ package final class ScriptProbes: Sendable {
   }
 
   /// After this many points, texts with one name share their points: a script may generate texts without end.
-  private static let textPointsMax = 50_000
+  static let textPointsMax = 50_000
 
   let mode: Mode
   package let samples = SampleStacks()
@@ -49,6 +49,8 @@ package final class ScriptProbes: Sendable {
   private let known = Mutex<[Location: ProbePoint]>([:])
   private let pauses = Mutex(Pauses())
   private let hasPaused = Atomic(false)
+  /// By the locations of their loops.
+  let loopReports: Mutex<[SourceSpan: LoopReport]> = Mutex([:])
 
   package init(_ mode: Mode) { self.mode = mode }
 

@@ -60,6 +60,9 @@ package struct SettingDeclaration: Sendable {
       "`plain` [turns off all shortcuts](plain-mode.md) in the whole process, and `eager` takes them for a few rows."),
     Self("disabledShortcuts", "", "The [shortcuts](plain-mode.md#the-shortcuts) to turn off, separated by commas."),
     Self(
+      "machineCode", "local",
+      "Whose loops become [machine code](fast-scripts.md#machine-code): `off` for nobody's, `all` also for clients'."),
+    Self(
       "newValuePartitionPolicy", "add",
       "What to do with a row whose value has no VALUE partition: `add` one, `skip` the row, or `fail`."),
     Self(

@@ -224,6 +224,10 @@ package struct Configuration: Sendable {
           let names = Shortcut.allCases.map(\.name).joined(separator: ", ")
           throw KernelError.value(place + "there is no shortcut `\(word)`; disabledShortcuts lists some of \(names)")
         }
+      case "machineCode":
+        guard MachineCodeScope(rawValue: value) != nil else {
+          throw KernelError.value(place + "machineCode is off, local or all, got `\(value)`")
+        }
       case "enableQueryPlanner": plansQueries = try flag()
       case "enableShellFunction": enablesShell = try flag()
       case "enableRetention": enablesRetention = try flag()

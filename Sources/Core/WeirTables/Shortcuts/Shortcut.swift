@@ -41,6 +41,8 @@ package enum Shortcut: Int, CaseIterable, Sendable {
   case joinedStatements
   /// Aggregates of time-series tables use the stored summaries of rows in their place.
   case summaries
+  /// The typed instructions of hot loops are translated to machine code.
+  case machineCode
 
   package var name: String { "\(self)" }
 

@@ -453,7 +453,7 @@ final class VariableElementAction: Action {
   }
 
   /// The statement after its value and index were evaluated.
-  func assign(_ value: borrowing Cell, at position: borrowing Cell, _ frame: Frame) throws {
+  private func assign(_ value: borrowing Cell, at position: borrowing Cell, _ frame: Frame) throws {
     do {
       if !value.isHeap, try store(value.raw, variable.cell(frame).pointee.raw, position.raw) { return }
     } catch { throw placed(error) }
@@ -462,7 +462,7 @@ final class VariableElementAction: Action {
 
   /// - Returns: whether this was a number in place of another, and was written.
   @inline(__always)
-  private func store(_ value: RawCell, _ container: RawCell, _ position: RawCell) throws -> Bool {
+  func store(_ value: RawCell, _ container: RawCell, _ position: RawCell) throws -> Bool {
     if container.kindByte == HeapKind.dictionary.byte {
       guard let old = DictionaryObject.entry(in: container, at: position) else { return false }
       return try DictionaryObject.store(replacement(of: old.value, value), in: container, atPosition: old.position)
@@ -480,7 +480,7 @@ final class VariableElementAction: Action {
   }
 
   @inline(never)
-  private func write(_ newValue: borrowing Cell, _ position: borrowing Cell, _ frame: Frame) throws {
+  func write(_ newValue: borrowing Cell, _ position: borrowing Cell, _ frame: Frame) throws {
     frame.willStore(at: span)
     let cell = variable.cell(frame)
     if cell.pointee.isMissing {

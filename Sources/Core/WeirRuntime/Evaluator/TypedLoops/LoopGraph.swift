@@ -39,22 +39,38 @@ struct LoopGraph {
   private(set) var steps: [Step] = [.finish]
   /// For each step, the location for an error that has none.
   private(set) var errorSpans: [SourceSpan?] = [nil]
+  /// For each step, the number of loops around it.
+  private(set) var depths: [Int] = [0]
+  private(set) var location: SourceSpan = .none
   /// The step that begins a turn of the outermost loop.
   private(set) var entry = 0
   /// One for each `for`; that of the outermost loop is the first.
   private(set) var cursorCount = 1
   private var errorSpan: SourceSpan?
+  private var depth: Int = 0
 
   /// A graph without a loop, for a `TypedFunction`.
   init() {}
 
   /// - Precondition: `loop` is a `ForAction` or a `DoWhileAction`.
   init(_ loop: Action) {
+    location = loop.location
     if let loop = loop as? ForAction { entry = turns(of: loop, cursor: 0, exit: 0) }
     if let loop = loop as? DoWhileAction { entry = turns(of: loop, exit: 0) }
   }
 
+  /// The location of the statement or condition of a step.
+  func location(of step: Int) -> SourceSpan {
+    switch steps[step] {
+    case .statement(let action, _, _): action.location
+    case .branch(let condition, _, _): condition.span
+    case .begin(let loop, _, _): loop.location
+    default: errorSpans[step] ?? location
+    }
+  }
+
   private mutating func add(_ step: Step) -> Int {
+    depths.append(depth)
     steps.append(step)
     errorSpans.append(errorSpan)
     return steps.count - 1
@@ -98,7 +114,11 @@ struct LoopGraph {
   private mutating func turns(of loop: ForAction, cursor: Int, exit: Int) -> Int {
     let outer = errorSpan
     errorSpan = loop.errorSpan ?? outer
-    defer { errorSpan = outer }
+    depth += 1
+    defer {
+      errorSpan = outer
+      depth -= 1
+    }
     let advance = add(.finish)
     let body = add(loop.body, next: advance, Exits(broken: exit, continued: advance))
     steps[advance] = .advance(loop.variable, cursor: cursor, body: body, exit: exit)
@@ -106,6 +126,8 @@ struct LoopGraph {
   }
 
   private mutating func turns(of loop: DoWhileAction, exit: Int) -> Int {
+    depth += 1
+    defer { depth -= 1 }
     let turn = add(.finish)
     errorSpans[turn] = loop.span
     let isEndless = (loop.condition as? ConstantNode)?.value.isTrue == true

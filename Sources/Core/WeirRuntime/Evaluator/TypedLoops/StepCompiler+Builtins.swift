@@ -24,6 +24,27 @@ extension StepCompiler {
     return result
   }
 
+  /// A call of a `ScalarFunction`. The common ones have instructions of their own.
+  mutating func call(
+    _ node: UnaryCallNode, on argument: TypedRegister, giving tag: UInt64
+  ) throws(Unsupported) -> TypedRegister {
+    let function: Function = node.parts.function
+    let isInteger: Bool = argument.sample.isInteger
+    let isNumber: Bool = isInteger || argument.tag == Cell.doubleTag
+    switch function === session.catalog.function(function.name) ? function.name : "" {
+    case "abs" where isNumber:
+      return try produce(isInteger ? .absoluteInteger : .absoluteDouble, tag, argument, subject: node)
+    case "sqrt" where isNumber: return try produce(.squareRoot, tag, try converted(argument, to: tag), subject: node)
+    case "size": return try produce(.size, tag, argument)
+    case "double" where isNumber, "long" where isInteger: return try converted(argument, to: tag)
+    case "isNull" where isNumber, "isValid" where isNumber:
+      let result: TypedRegister = try temporary(tag)
+      emit(.isNull, result: result, argument, flag: function.name == "isNull", tag: tag)
+      return result
+    default: return try produce(.function, tag, argument, subject: node)
+    }
+  }
+
   /// `x between a:b`, without the pair. Its ends must have one type, so that the pair would convert neither.
   private mutating func isBetween(_ operand: Node, _ ends: PairNode) throws(Unsupported) -> TypedRegister {
     guard let first = ends.first, let second = ends.second else { throw Unsupported() }

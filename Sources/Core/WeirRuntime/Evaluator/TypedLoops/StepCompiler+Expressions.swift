@@ -43,7 +43,7 @@ extension StepCompiler {
       if sample.isMissing { return try call(node.parts.function, onScalars: [argument]) }
       // A temporary owns no object.
       guard !sample.isHeap else { throw Unsupported() }
-      return try produce(.function, sample.raw.tag, argument, subject: node)
+      return try call(node, on: argument, giving: sample.raw.tag)
     case let node as CallNode: return try call(node)
     case let node as ScriptCallNode: return try inline(node)
     case let node as DynamicCallNode: return try inline(node)
@@ -192,6 +192,7 @@ extension StepCompiler {
       default: break
       }
     }
+    if let result = try compare(operation, left, right) { return result }
     let opcodes: [TypedInstruction.Opcode] =
       switch operation {
       case .add: [.addInts, .addLongs, .addDoubles]
@@ -215,6 +216,24 @@ extension StepCompiler {
     }
     let opcode = opcodes[first.tag == Cell.intTag ? 0 : first.tag == Cell.longTag ? 1 : 2]
     return try produce(opcode, operation == .ratio ? Cell.doubleTag : first.tag, first, second)
+  }
+
+  /// A comparison of numbers as a value, or `min` or `max` of integers; nil for other operations and operands.
+  private mutating func compare(
+    _ operation: BinaryOperation, _ left: TypedRegister, _ right: TypedRegister
+  ) throws(Unsupported) -> TypedRegister? {
+    switch operation {
+    case .less, .lessOrEqual, .equal, .greater, .greaterOrEqual, .notEqual:
+      let areAlike: Bool = left.tag == right.tag && left.sample.isCounted
+      guard let (first, second) = areAlike ? (left, right) : try promoted(left, right) else { return nil }
+      let opcode: TypedInstruction.Opcode = first.tag == Cell.doubleTag ? .compareDoubles : .compareIntegers
+      return try produce(opcode, Cell.boolTag, first, second, operation: operation)
+    case .minimum, .minimumOrNull, .maximum, .maximumOrNull:
+      guard let (first, second) = try promoted(left, right) else { return nil }
+      guard first.sample.isInteger else { return try apply(operation, first, second) }
+      return try produce(operation.base == .minimum ? .minimumIntegers : .maximumIntegers, first.tag, first, second)
+    default: return nil
+    }
   }
 
   /// Both operands in their wider type, as `ScalarDispatch` takes them; nil unless they are INT, LONG or DOUBLE.

@@ -114,7 +114,8 @@ struct StepCompiler {
     guard let slot = slot(of: place) else { throw Unsupported() }
     guard let tag = isRange ? values.tag : values.vector.scalar(at: 0)?.tag else { throw Unsupported() }
     guesses += [tag, isRange ? 1 : 0]
-    known[slot] = tag
+    let keepsTag: Bool = known.updateValue(tag, forKey: slot) == tag
+    defer { code.drafts[code.drafts.count - 1].keepsTag = keepsTag }
     emit(
       isRange ? .nextNumber : .nextElement, result: variable(slot, tag: tag), stateRegister, tag: tag,
       target: label(body),
@@ -147,7 +148,10 @@ struct StepCompiler {
       return try store(new, action.operation, in: element)
     }
     guard new.sample.isPlain else { throw Unsupported() }
+    let end: Int = makeLabel()
+    emit(.storeEntry, result: container, new, index, subject: action, target: end)
     emit(.assignElement, new, index, subject: action)
+    bind(end)
   }
 
   private mutating func store(
@@ -187,7 +191,7 @@ struct StepCompiler {
     let type: ElementType? = ElementType(rawValue: UInt8(truncatingIfNeeded: tag))
     switch (value.tag, tag) {
     case (Cell.intTag, Cell.longTag), (Cell.intTag, Cell.doubleTag): return try converted(value, to: tag)
-    case (Cell.floatTag, Cell.doubleTag): return try produce(.move, tag, value)
+    case (Cell.floatTag, Cell.doubleTag): return try produce(.floatToDouble, tag, value)
     case (Cell.doubleTag, Cell.floatTag): return try produce(.narrow, tag, value)
     default:
       guard value.sample.isInteger, type?.isNumeric == true, type != .bool else { throw Unsupported() }
@@ -241,7 +245,7 @@ struct StepCompiler {
     } else {
       emit(holdsScalar ? .move : .assign, result: target, value, tag: value.tag)
     }
-    known[slot] = value.tag
+    code.drafts[code.drafts.count - 1].keepsTag = known.updateValue(value.tag, forKey: slot) == value.tag
   }
 
   // MARK: Code

@@ -36,6 +36,7 @@ extension TypedInstruction.Opcode {
     case .intToLong: return handleIntToLong
     case .intToDouble: return handleIntToDouble
     case .longToDouble: return handleLongToDouble
+    case .floatToDouble: return handleFloatToDouble
     case .roundToFloat: return handleRoundToFloat
     case .narrow: return handleNarrow
     case .equalTexts: return handleEqualTexts
@@ -58,6 +59,16 @@ extension TypedInstruction.Opcode {
     case .storeElement: return handleStoreElement
     case .minimumDoubles: return handleMinimumDoubles
     case .maximumDoubles: return handleMaximumDoubles
+    case .minimumIntegers: return handleMinimumIntegers
+    case .maximumIntegers: return handleMaximumIntegers
+    case .compareIntegers: return handleCompareIntegers
+    case .compareDoubles: return handleCompareDoubles
+    case .absoluteInteger: return handleAbsoluteInteger
+    case .absoluteDouble: return handleAbsoluteDouble
+    case .squareRoot: return handleSquareRoot
+    case .size: return handleSize
+    case .isNull: return handleIsNull
+    case .storeEntry: return handleStoreEntry
     case .load8: return handleLoad8
     case .load32: return handleLoad32
     case .load64: return handleLoad64
@@ -134,6 +145,9 @@ private typealias Raw = UnsafeMutableRawPointer
 @c private func handleLongToDouble(_ at: Raw) -> Raw {
   run(at) { $0.give(.double(RawCell.long($0.left.integer).floated)) }
 }
+@c private func handleFloatToDouble(_ at: Raw) -> Raw {
+  run(at) { $0.left.double.isNaN ? $0.failure : $0.give(.double($0.left.double)) }
+}
 @c private func handleRoundToFloat(_ at: Raw) -> Raw { run(at) { $0.give(.float(rounding: $0.left.double)) } }
 @c private func handleNarrow(_ at: Raw) -> Raw { run(at) { $0.giveChecked($0.left.stored(as: $0.pointee.tag)) } }
 @c private func handleEqualTexts(_ at: Raw) -> Raw { run(at) { $0.equalTexts() } }
@@ -164,6 +178,22 @@ private typealias Raw = UnsafeMutableRawPointer
 @c private func handleMaximumDoubles(_ at: Raw) -> Raw {
   run(at) { $0.giveChecked(MaximumOperation.doubles($0.left.double, $0.right.double)) }
 }
+@c private func handleMinimumIntegers(_ at: Raw) -> Raw { run(at) { $0.chooseInteger(MinimumOperation.self) } }
+@c private func handleMaximumIntegers(_ at: Raw) -> Raw { run(at) { $0.chooseInteger(MaximumOperation.self) } }
+@c private func handleCompareIntegers(_ at: Raw) -> Raw { run(at) { $0.compare($0.left.integer, $0.right.integer) } }
+@c private func handleCompareDoubles(_ at: Raw) -> Raw { run(at) { $0.compareDoubles() } }
+@c private func handleAbsoluteInteger(_ at: Raw) -> Raw { run(at) { $0.absoluteInteger() } }
+@c private func handleAbsoluteDouble(_ at: Raw) -> Raw {
+  run(at) { $0.left.double > .null ? $0.give(.double($0.left.double.magnitude)) : $0.function() }
+}
+@c private func handleSquareRoot(_ at: Raw) -> Raw { run(at) { $0.squareRoot() } }
+@c private func handleSize(_ at: Raw) -> Raw {
+  run(at) { $0.give(.int(Int32(truncatingIfNeeded: $0.left.withObject(as: Vector.self) { $0.count }))) }
+}
+@c private func handleIsNull(_ at: Raw) -> Raw {
+  run(at) { $0.give(.bool(($0.left.isFloating ? $0.left.double.isNull : $0.left.widened == .min) == $0.pointee.flag)) }
+}
+@c private func handleStoreEntry(_ at: Raw) -> Raw { run(at) { $0.storeEntry() } }
 @c private func handleLoad8(_ at: Raw) -> Raw { run(at) { $0.load(Int8.self) } }
 @c private func handleLoad32(_ at: Raw) -> Raw { run(at) { $0.load(Int32.self) } }
 @c private func handleLoad64(_ at: Raw) -> Raw { run(at) { $0.load(Int64.self) } }
@@ -239,6 +269,51 @@ extension UnsafeMutablePointer<TypedInstruction> {
   @inline(__always)
   fileprivate func function() -> Self {
     giveChecked(subject(UnaryCallNode.self)._withUnsafeGuaranteedRef { $0.scalar(left) })
+  }
+
+  @inline(__always)
+  fileprivate func absoluteInteger() -> Self {
+    left.widened == .min ? function() : give(RawCell(tag: pointee.tag, bits: left.integer.magnitude))
+  }
+
+  @inline(__always)
+  fileprivate func squareRoot() -> Self {
+    let root: Double = left.double.squareRoot()
+    return root.isFinite ? give(.double(root)) : function()
+  }
+
+  @inline(__always)
+  fileprivate func chooseInteger<Operation: ScalarChoice>(_: Operation.Type) -> Self {
+    guard left.widened != .min, right.widened != .min else { return failure }
+    return give(RawCell(tag: pointee.tag, bits: UInt64(bitPattern: Operation.choose(left.integer, right.integer))))
+  }
+
+  @inline(__always)
+  fileprivate func compare<Number: Comparable>(_ first: Number, _ second: Number) -> Self {
+    switch pointee.operation {
+    case .less: give(.bool(first < second))
+    case .lessOrEqual: give(.bool(first <= second))
+    case .greater: give(.bool(first > second))
+    case .greaterOrEqual: give(.bool(first >= second))
+    case .equal: give(.bool(first == second))
+    default: give(.bool(first != second))
+    }
+  }
+
+  @inline(__always)
+  fileprivate func compareDoubles() -> Self {
+    if left.double > .null, right.double > .null { return compare(left.double, right.double) }
+    return giveChecked(pointee.operation.apply(scalars: left, right))
+  }
+
+  @inline(never)
+  fileprivate func storeEntry() -> Self {
+    let dictionary: RawCell = pointee.result.unsafelyUnwrapped.pointee
+    // An error leaves the dictionary unchanged, and the next instruction reports it.
+    let isStored: Bool? = subject(VariableElementAction.self)._withUnsafeGuaranteedRef {
+      try? $0.store(left, dictionary, right)
+    }
+    return isStored == true ? target : self + 1
   }
 
   @inline(never)

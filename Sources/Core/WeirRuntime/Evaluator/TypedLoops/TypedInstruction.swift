@@ -15,9 +15,17 @@ struct TypedInstruction {
     /// `result = left op right`, for integers of `tag` and a positive constant. `subject` is (2^64 - 1) / `right`.
     case divideByConstant, moduloByConstant
     /// `result = op(left, right)`. They fail for a null.
-    case minimumDoubles, maximumDoubles
+    case minimumDoubles, maximumDoubles, minimumIntegers, maximumIntegers
+    /// `result = left operation right` for a comparison.
+    case compareIntegers, compareDoubles
+    /// The forms of `function` for `abs`, `sqrt` of a DOUBLE, and `size` of a vector.
+    case absoluteInteger, absoluteDouble, squareRoot, size
+    /// `isNull(left)` for a number, or without `flag` `isValid(left)`.
+    case isNull
     /// `result = op left`. Only `assign` releases the old value.
     case negateDouble, intToLong, intToDouble, longToDouble, roundToFloat, move, assign
+    /// `result` is the FLOAT `left` as an element of DOUBLE. Fails for NaN, which the nodes convert.
+    case floatToDouble
     /// `result` is the number `left` as an element of `tag`. Fails when the nodes would report a loss.
     case narrow
     /// Goes to `target` when the comparison of `left` and `right` equals `flag`.
@@ -55,6 +63,9 @@ struct TypedInstruction {
     /// Writes the values of the matrix `result`, and the position of `[left, right]` in them, to the two temporaries
     /// at `subject`. Fails when there is no such element.
     case locate
+    /// Lets the statement `subject` replace the number at the key `right` of the dictionary `result` by `left`, and
+    /// goes to `target`. Goes on when that needs more than a store.
+    case storeEntry
     /// Gives the value `left` and the index `right` to the statement `subject`.
     case assignElement
     /// Sets the cursor `subject` to `left..right`, or without `flag` to `left:right`. Fails for a null.
@@ -78,7 +89,8 @@ struct TypedInstruction {
     case finish
   }
 
-  let handler: Handler
+  /// The handler of the opcode, or the entry into `MachineCode`.
+  var handler: Handler
   let opcode: Opcode
   /// Whether `handler` does the work; otherwise it gives the instruction back.
   let isTyped: Bool
@@ -173,6 +185,8 @@ struct StepCode {
     /// Indices in `labels`.
     var target: Int?
     var failure: Int?
+    /// Whether the result is a variable that has its tag already.
+    var keepsTag: Bool = false
   }
 
   enum Label {

@@ -6,7 +6,10 @@ extension TypedProgram {
   /// - Returns: `.normal` or `.returned`.
   func run(_ frame: Frame) throws -> Completion {
     isRunning = true
+    policy.beginRun()
+    let firstTurn: UInt32 = frame.state.pointee.turnCount
     defer {
+      if frame.state.pointee.isProbed { report(turns: frame.state.pointee.turnCount &- firstTurn, frame.state) }
       isRunning = false
       for index in 0..<graph.cursorCount { cursors[index].end() }
     }
@@ -19,19 +22,26 @@ extension TypedProgram {
   /// - Parameter at: the first instruction; after an error, the one that threw it.
   @inline(__always)
   private func interpret(_ at: inout Address, _ frame: Frame) throws -> Completion {
+    let credit: UnsafeMutablePointer<Int> = policy.credit
     while true {
-      while at.pointee.isTyped { at = at.pointee.handler(at).assumingMemoryBound(to: TypedInstruction.self) }
+      while at.pointee.isTyped {
+        at = at.pointee.handler(at).assumingMemoryBound(to: TypedInstruction.self)
+        credit.pointee &-= 1
+        if _slowPath(credit.pointee < 0) { policy.review(self, frame.state) }
+      }
       switch at.pointee.opcode {
       case .assignElement:
+        countUntyped(at)
         let (value, index) = (LoadedOperand(raw: at.left, isOwned: false), LoadedOperand(raw: at.right, isOwned: false))
         try at.subject(VariableElementAction.self)._withUnsafeGuaranteedRef {
-          try $0.assign(value.cell(), at: index.cell(), frame)
+          try $0.write(value.cell(), index.cell(), frame)
         }
         at += 1
       case .endCursor:
         at.cursor.pointee.end()
         at += 1
       case .runStatement:
+        countUntyped(at)
         let completion = try at.subject(Action.self).run(frame)
         followVariables(frame)
         switch completion {
@@ -41,6 +51,7 @@ extension TypedProgram {
         case .returned: return .returned
         }
       case .runCondition:
+        countUntyped(at)
         let holds = try at.subject(Node.self)._withUnsafeGuaranteedRef { try $0.evalCondition(frame) }
         followVariables(frame)
         at = holds ? at + 1 : at.target
@@ -56,6 +67,9 @@ extension TypedProgram {
     }
   }
 
+  @inline(__always)
+  private func countUntyped(_ at: Address) { untypedCounts[Int(at.pointee.index)] &+= 1 }
+
   /// The variables of the session move when other code adds to them.
   @inline(__always)
   private func followVariables(_ frame: Frame) {
@@ -64,6 +78,7 @@ extension TypedProgram {
 
   @inline(never)
   private func runBegin(_ at: Address, _ frame: Frame) throws -> Address {
+    countUntyped(at)
     let cursor = try at.subject(ForAction.self)._withUnsafeGuaranteedRef { try $0.start(frame) }
     cursors[Int(at.pointee.tag)] = cursor
     followVariables(frame)
@@ -72,6 +87,7 @@ extension TypedProgram {
 
   @inline(never)
   private func runNext(_ at: Address, _ frame: Frame) throws -> Address {
+    countUntyped(at)
     try frame.state.pointee.checkTurn()
     let value = try at.cursor.pointee.next()
     followVariables(frame)

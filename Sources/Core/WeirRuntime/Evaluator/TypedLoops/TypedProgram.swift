@@ -10,6 +10,12 @@ import WeirTables
 final class TypedProgram {
   typealias Address = TypedInstruction.Address
 
+  /// The instructions of one version of a step. The drafts have the kinds and tags of their operands.
+  struct Version {
+    let start: Address
+    let drafts: [StepCode.Draft]
+  }
+
   /// A step gets this many versions; after them the one that fits best is used.
   private static let versionCountMax = 8
   /// Tags of further variables are checked again in each step.
@@ -26,6 +32,18 @@ final class TypedProgram {
   /// All steps share them: none holds a value from one step to the next, and none owns a reference.
   let temporaries = TypedInstruction.Words.allocate(capacity: temporaryCount)
   private(set) var entry: Address?
+  /// All versions so far, and the number of their instructions.
+  private(set) var placed: [Version] = []
+  private(set) var instructionCount: Int = 0
+  /// The stubs that were replaced so far.
+  private(set) var resolvedCount: Int = 0
+  let policy: MachineCodePolicy = MachineCodePolicy()
+  /// For each step, how often nodes have run it, and how often machine code has left it to the interpreter.
+  let untypedCounts: UnsafeMutablePointer<Int>
+  var exitCounts: UnsafeMutablePointer<Int> { untypedCounts + graph.steps.count }
+  /// The turns under the profiler, and their number at which it gets the next `LoopReport`.
+  var profiledTurns: Int = 0
+  var nextReportedTurn: Int = 0
 
   private struct Stub {
     let request: StepRequest
@@ -55,10 +73,14 @@ final class TypedProgram {
     versions = Array(repeating: [], count: graph.steps.count)
     cursors = .allocate(capacity: graph.cursorCount)
     cursors.initialize(repeating: LoopCursor(), count: graph.cursorCount)
+    untypedCounts = .allocate(capacity: 2 * graph.steps.count)
+    untypedCounts.initialize(repeating: 0, count: 2 * graph.steps.count)
     entry = makeStub(StepRequest(step: graph.entry, known: [:]), at: nil)
   }
 
   deinit {
+    policy.dropCode()
+    untypedCounts.deallocate()
     cursors.deallocate()
     temporaries.deallocate()
     for text in texts { text.deinitialize(count: 1) }
@@ -67,6 +89,7 @@ final class TypedProgram {
 
   /// Points the instructions to variables at another address.
   func move(to new: UnsafeMutablePointer<Cell>) {
+    policy.dropCode()
     let distance = UInt(bitPattern: new) &- UInt(bitPattern: variables)
     for field in variableReferences { field.pointee = .init(bitPattern: UInt(bitPattern: field.pointee) &+ distance) }
     variables = new
@@ -93,6 +116,7 @@ final class TypedProgram {
   @inline(never)
   func resolve(_ address: Address, _ frame: Frame) -> Address {
     let stub = stubs[Int(address.pointee.index)]
+    resolvedCount += 1
     var request = stub.request
     if request.known.count > Self.knownCountMax { request.known = [:] }
     // The end of a body gets a turn of its own, which saves a jump.
@@ -131,6 +155,8 @@ final class TypedProgram {
     inlined += code.inlined
     let drafts = code.checks + code.drafts
     let start = reserve(drafts.count + 1, replacing: stub)
+    placed.append(Version(start: start, drafts: drafts))
+    instructionCount += drafts.count
     var addresses = [Address?](repeating: nil, count: code.labels.count)
     func link(_ label: Int?, _ field: UnsafeMutablePointer<Address?>?) {
       guard let label, let field else { return }

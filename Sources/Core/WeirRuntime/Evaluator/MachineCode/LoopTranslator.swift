@@ -1,0 +1,293 @@
+import WeirTables
+
+/// Translates an `InstructionGraph` to x86-64 code. This file has the control flow, and the calls of handlers.
+///
+/// The code has only the ordinary path of each instruction. For a special case, such as a null, it returns the first
+/// instruction of the step, and the interpreter runs that step again. An instruction without a form of its own calls
+/// its handler. Each assignment also writes the variable's cell, so an exit has nothing to write back.
+///
+/// `rbx` points to the variables and `r15` to the data, which has all constants. `xmm15` holds the null of DOUBLE.
+/// `xmm14` belongs to `screen`. `rax`, `rcx`, `rdx`, `r11`, `xmm0` and `xmm1` are free within an instruction.
+final class LoopTranslator {
+  typealias Address = TypedInstruction.Address
+  typealias Node = InstructionGraph.Node
+  typealias Operand = InstructionGraph.Operand
+  typealias Register = X86Encoder.Register
+  typealias Location = X86Encoder.Operand
+  typealias Condition = X86Encoder.Condition
+
+  struct Output {
+    let bytes: [UInt8]
+    /// The caller frees it.
+    let data: UnsafeMutableRawPointer
+    /// The instructions that begin a turn, and the offsets of their handlers.
+    let entries: [Address]
+    let offsets: [Int]
+  }
+
+  /// The words of the data that the code writes: the change of `MachineCodePolicy.credit`, and a copy of each register.
+  private static let scratchWordCount: Int = 33
+  private static let savedRegisters: [Register] = [.rbx, .r12, .r13, .r14, .r15]
+
+  let graph: InstructionGraph
+  let state: UnsafeMutablePointer<ExecutionState>
+  var code: X86Encoder = X86Encoder()
+  /// The copies of instructions, which the caller frees.
+  private(set) var calls: [Address] = []
+  /// The cells that are known to hold no special value at this point of the code.
+  var checked: [TypedInstruction.Words] = []
+  /// The views lie before the address in `r15`, in reverse order, and the words after it.
+  private var views: [ElementView] = []
+  private var words: [UInt64] = Array(repeating: 0, count: scratchWordCount)
+  private var wordIndices: [Int: Int] = [:]
+  private var pending: [Node] = []
+  /// The instructions outside of the graph that the code goes to, and the labels of their exits.
+  private var outside: [Address] = []
+  private var outsideLabels: [Int] = []
+  /// The label of the subroutine that fills the views of the vector in `rdx`.
+  private let refreshLabel: Int
+
+  init(_ graph: InstructionGraph, state: UnsafeMutablePointer<ExecutionState>) {
+    self.graph = graph
+    self.state = state
+    refreshLabel = code.makeLabel()
+  }
+
+  func translate() -> Output {
+    let entries: [Node] = graph.nodes.filter(\.beginsTurn)
+    pending = entries
+    while let node = pending.popLast() {
+      var next: Node? = node
+      while let node = next, !node.isEmitted { next = emit(node) }
+    }
+    emitExits()
+    emitRefresh()
+    // The entries contain the address of the data, so all words have to exist before them.
+    _ = constant(Double.null.bitPattern)
+    let screenStart: Location = constant(Self.screenStart)
+    let variables: Location = constant(address: graph.program.variables)
+    let viewBytes: Int = views.count * MemoryLayout<ElementView>.stride
+    let data: UnsafeMutableRawPointer = .allocate(byteCount: viewBytes + words.count * 8, alignment: 16)
+    data.initializeMemory(as: ElementView.self, from: views.reversed(), count: views.count)
+    (data + viewBytes).initializeMemory(as: UInt64.self, from: words, count: words.count)
+    let offsets: [Int] = entries.map { emitEntry(to: $0, data: data + viewBytes, variables, screenStart) }
+    return Output(bytes: code.finish(), data: data, entries: entries.map(\.address), offsets: offsets)
+  }
+
+  /// - Returns: the node whose code has to follow; nil after a jump.
+  private func emit(_ node: Node) -> Node? {
+    node.isEmitted = true
+    code.bind(label(of: node))
+    checked = node.predecessorCount == 1 ? node.checked : []
+    guard node.address.pointee.isTyped else {
+      code.emitJump(to: exit(from: node))
+      return nil
+    }
+    if node.beginsTurn { code.emit(.increase, creditChange, gain(of: node)) }
+    if !emitOrdinaryPath(of: node) { emitCall(of: node) }
+    let following: Address = node.beginsTurn ? node.address.target : node.address + 1
+    let target: Int = label(at: following)
+    if let next = graph.node(at: graph.destination(following)), !next.isEmitted { return next }
+    code.emitJump(to: target)
+    return nil
+  }
+
+  // MARK: Labels
+
+  private func label(of node: Node) -> Int {
+    if node.label < 0 { node.label = code.makeLabel() }
+    return node.label
+  }
+
+  /// The label of an instruction that the present code goes to.
+  @inline(never)
+  func label(at address: Address) -> Int {
+    let destination: Address = graph.destination(address)
+    if let node = graph.node(at: destination) {
+      node.checked = checked
+      pending.append(node)
+      return label(of: node)
+    }
+    outside.append(destination)
+    outsideLabels.append(code.makeLabel())
+    return outsideLabels[outsideLabels.count - 1]
+  }
+
+  /// The label of the exit that leaves the step of `node` to the interpreter.
+  @inline(never)
+  func exit(from node: Node) -> Int {
+    // The first instruction of such a step is an entry, so the interpreter would return at once.
+    precondition(!(node.first ?? node).beginsTurn, "an exit from the beginning of a turn")
+    let first: Node = node.first ?? node
+    if first.exitLabel < 0 { first.exitLabel = code.makeLabel() }
+    return first.exitLabel
+  }
+
+  // MARK: Entries and exits
+
+  private var creditChange: Location { .memory(.r15, 0) }
+
+  /// The interpreted instructions that a turn saves, which is credited at its end.
+  private func gain(of node: Node) -> Int32 { node.distance == .max ? 0 : Int32(node.distance) }
+
+  private func emitEntry(to node: Node, data: UnsafeMutableRawPointer, _ variables: Location, _ screen: Location) -> Int
+  {
+    let offset: Int = code.offset
+    code.emit(.push, .register(.rbp))
+    code.emit(.load, .rbp, .register(.rsp))
+    // One more word aligns the stack for calls.
+    for register in Self.savedRegisters + [.rax] { code.emit(.push, .register(register)) }
+    code.emitAddress(UInt(bitPattern: data), to: .r15)
+    code.emit(.load, .rbx, variables)
+    let cost: Int32 = Int32(MachineCodePolicy.entryCost + 2 * views.count)
+    code.emit(.set, creditChange, -cost - gain(of: node))
+    code.emit(.set, .register(.rdx), 0)
+    if !views.isEmpty { code.emitCall(to: refreshLabel) }
+    loadVariables(all: true)
+    load(.xmm14, screen)
+    code.emitJump(to: node.label)
+    return offset
+  }
+
+  private func emitExits() {
+    let end: Int = code.makeLabel()
+    for node in graph.nodes where node.exitLabel >= 0 {
+      code.bind(node.exitLabel)
+      if node.opcode == .saveRandom { emitRestoringRandom(node.address) }
+      let step: Int = Int(node.address.pointee.index)
+      if node.address.pointee.isTyped { code.emit(.increase, pointee(graph.program.exitCounts + step), 1) }
+      code.emit(.increase, creditChange, -Int32(node.stepLength))
+      code.emit(.load, .rax, constant(address: node.address))
+      code.emitJump(to: end)
+    }
+    for (address, label) in zip(outside, outsideLabels) {
+      code.bind(label)
+      if address.pointee.opcode == .stub {
+        code.emit(.load, .rax, constant(UInt64(truncatingIfNeeded: MachineCodePolicy.missingCodeSignal)))
+        code.emit(.store, .rax, creditChange)
+      }
+      code.emit(.load, .rax, constant(address: address))
+      code.emitJump(to: end)
+    }
+    code.bind(end)
+    code.emit(.load, .rcx, creditChange)
+    code.emit(.addTo, .rcx, pointee(graph.program.policy.credit))
+    for register in [.rcx] + Self.savedRegisters.reversed() + [.rbp] { code.emit(.pop, .register(register)) }
+    code.emitReturn()
+  }
+
+  /// A step that runs again has to draw the same random numbers.
+  private func emitRestoringRandom(_ saving: Address) {
+    var instruction: TypedInstruction = TypedInstruction(.restoreRandom)
+    instruction.left = saving.pointee.left
+    instruction.subject = saving.pointee.subject
+    _ = emitCall(copying: instruction)
+  }
+
+  private func emitRefresh() {
+    code.bind(refreshLabel)
+    code.emit(.push, .register(.rbp))
+    code.emit(.load, .rbp, .register(.rsp))
+    code.emit(.load, .rsi, .register(.r15))
+    code.emit(.load, .rdi, .register(.r15))
+    code.emit(.increase, .register(.rdi), -Int32(views.count * MemoryLayout<ElementView>.stride))
+    code.emit(.call, constant(unsafeBitCast(ElementView.refresher, to: UInt64.self)))
+    code.emit(.pop, .register(.rbp))
+    code.emitReturn()
+  }
+
+  /// - Parameter all: false for only the registers that a call does not keep.
+  private func loadVariables(all: Bool) {
+    for home in graph.homes {
+      guard let register = home.register, all || !Self.savedRegisters.contains(register) else { continue }
+      load(register, memory(of: home))
+    }
+    code.emit(.loadDouble, .xmm15, constant(Double.null.bitPattern))
+  }
+
+  // MARK: Calls of handlers
+
+  private func emitCall(of node: Node) {
+    let instruction: TypedInstruction = node.address.pointee
+    for case let operand? in [node.left, node.right, node.container] where operand.kind != .variable {
+      if let register = operand.register { store(register, in: operand) }
+    }
+    let live: [Register] = node.live + [.xmm14]
+    for register in live { code.emit(register.isFloating ? .storeDouble : .store, register, copy(of: register)) }
+    let call: Address = emitCall(copying: instruction)
+    if let container = node.container, node.opcode != .locate, node.opcode != .storeEntry {
+      code.emit(.store, .rax, copy(of: .rax))
+      code.emit(.load, .rdx, memory(of: container))
+      code.emitCall(to: refreshLabel)
+      code.emit(.load, .rax, copy(of: .rax))
+    }
+    loadVariables(all: false)
+    for register in live { load(register, copy(of: register)) }
+    if let result = node.result {
+      checked.removeAll { $0 == result.cell }
+      if let register = result.kind == .variable ? home(of: result) : result.register {
+        load(register, memory(of: result))
+      }
+    }
+    // The instruction that follows a turn is the end of its loop.
+    let other: Address? = node.beginsTurn ? node.address + 1 : instruction.target
+    for (marker, address) in [(node.beginsTurn ? call + 1 : call.target, other), (call.failure, instruction.failure)] {
+      guard let address else { continue }
+      code.emit(.compare, .rax, constant(address: marker))
+      code.emitJump(to: label(at: address), if: .equal)
+    }
+  }
+
+  /// Calls the handler for a copy of the instruction, because it would go on with the instructions after the original.
+  /// - Returns: the copy, whose `target` and `failure` are only compared with the handler's result.
+  private func emitCall(copying instruction: TypedInstruction) -> Address {
+    let call: Address = .allocate(capacity: 2)
+    calls.append(call)
+    call.initialize(to: instruction)
+    (call + 1).initialize(to: TypedInstruction(.finish))
+    call.pointee.target = call + 2
+    call.pointee.failure = call
+    code.emit(.load, .rdi, constant(address: call))
+    code.emit(.call, constant(unsafeBitCast(instruction.handler, to: UInt64.self)))
+    return call
+  }
+
+  private func copy(of register: Register) -> Location { .memory(.r15, 8 + 8 * Int32(register.rawValue)) }
+
+  // MARK: Data
+
+  @inline(never)
+  func constant(_ bits: UInt64) -> Location {
+    let key: Int = Int(truncatingIfNeeded: bits)
+    let index: Int = wordIndices[key] ?? words.count
+    if index == words.count {
+      wordIndices[key] = index
+      words.append(bits)
+    }
+    return .memory(.r15, Int32(8 * index))
+  }
+
+  func constant(address: UnsafeRawPointer) -> Location { constant(UInt64(UInt(bitPattern: address))) }
+
+  /// Loads an address into `r11`.
+  /// - Returns: the memory at this address, until `r11` changes.
+  @inline(never)
+  func pointee(_ address: UnsafeRawPointer, offset: Int32 = 0) -> Location {
+    code.emit(.load, .r11, constant(address: address))
+    return .memory(.r11, offset)
+  }
+
+  /// A field of the view of a cell.
+  /// - Parameter tag: `noFastPath` when any view of the cell will do.
+  @inline(never)
+  func view(of cell: TypedInstruction.Words, tag: UInt64, _ field: PartialKeyPath<ElementView>) -> Location {
+    let known: Int? = views.firstIndex { view in
+      view.cell == cell && (view.tag == tag || view.tag == noFastPath || tag == noFastPath)
+    }
+    if known == nil { views.append(ElementView(of: cell, tag: tag)) }
+    let index: Int = known ?? views.count - 1
+    if tag != noFastPath { views[index].tag = tag }
+    let offset: Int = MemoryLayout<ElementView>.offset(of: field).unsafelyUnwrapped
+    return .memory(.r15, Int32(offset - (index + 1) * MemoryLayout<ElementView>.stride))
+  }
+}
