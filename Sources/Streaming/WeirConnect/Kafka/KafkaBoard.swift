@@ -110,21 +110,27 @@ package final class KafkaBoard: SiteService {
   /// Handlers of stream tables may produce until all services have finished.
   package func close() -> [ScriptError] {
     stopSources(isWanted: false)
-    let (clients, isPatient): ([KafkaClient], Bool) = state.withLock { ($0.clients, $0.waitsForBrokers) }
-    for client in clients { client.close() }
+    let (all, isPatient): ([KafkaClient], Bool) = state.withLock { ($0.clients, $0.waitsForBrokers) }
+    for client in all { client.close() }
+    // A job that has not ended has used up its time already.
+    let clients: [KafkaClient] = all.filter { !$0.hasJob }
+    let producers: [KafkaClient] = clients.filter { $0.kind == .producer }
     let quickEnd: Deadline = Deadline(milliseconds: KafkaJob.drainMilliseconds)
-    for client in clients {
+    // All clients share one wait, which begins again whenever a message gets its report.
+    var (left, deadline): (Int, Deadline) = (.max, .never)
+    while isPatient, !StopFlag.isRaised, !deadline.isOver, let client = clients.first(where: { !$0.end.isOpen }) {
+      client.end.wait(until: Deadline(milliseconds: KafkaClient.stepMilliseconds))
+      let count: Int = producers.reduce(0) { $0 + Int($1.library.queueLength($1.handle)) }
+      guard count < left else { continue }
       let patience: Int = client.context.events.session.site.settings.configuration.closeWaitMilliseconds
-      var left: Int32 = .max
-      while isPatient, !StopFlag.isRaised, case let count = client.library.queueLength(client.handle), count < left {
-        left = count
-        if client.end.wait(until: Deadline(milliseconds: patience), isInterruptible: true) { break }
-      }
-      guard !client.end.wait(until: quickEnd), client.kind == .producer else { continue }
+      (left, deadline) = (count, Deadline(milliseconds: patience))
+    }
+    for client in clients where !client.end.wait(until: quickEnd) && client.kind == .producer {
       // The flags 1 and 2 fail the messages that are queued and those that are on their way.
       _ = client.library.purge(client.handle, 3)
-      if !client.end.wait(until: Deadline(milliseconds: KafkaJob.drainMilliseconds)) { remove(client) }
     }
+    let reported: Deadline = Deadline(milliseconds: KafkaJob.drainMilliseconds)
+    for client in producers where !client.end.wait(until: reported) { remove(client) }
     return state.withLock { $0.undelivered.take() }.map { [ScriptError($0.prefixed("kafka::produce: "), at: .none)] }
       ?? []
   }

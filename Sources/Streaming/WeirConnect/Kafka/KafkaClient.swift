@@ -147,12 +147,14 @@ final class KafkaClient: @unchecked Sendable {
   }
 
   var isClosed: Bool { closing.load(ordering: .relaxed) }
+  var hasJob: Bool { chore.withLock { $0 != nil } }
   func close() { closing.store(true, ordering: .relaxed) }
 
   private func run() {
     let (step, events): (Int32, KafkaEvents) = (Int32(Self.stepMilliseconds), context.events)
     var choreTime: Deadline = Deadline(milliseconds: 1000)
-    while !isClosed {
+    // Leaving the group calls the reader of a job, which only one thread may use.
+    while !isClosed || hasJob {
       if kind == .producer { _ = library.poll(handle, step) }
       events.report(waiting: kind == .producer ? 0 : Self.stepMilliseconds)
       guard choreTime.isOver else { continue }
