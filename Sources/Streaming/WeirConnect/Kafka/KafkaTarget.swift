@@ -175,7 +175,8 @@ final class KafkaTarget {
   func isPassing(_ error: ScriptError) -> Bool {
     let failure: FailureClass = FailureClass(of: error, writing: function == nil ? value : nil)
     let lacksLeader: Bool = isReplicated && error.kind == .value && error.cause == nil
-    return failure == .passing || failure == .stop(.storage) || lacksLeader || function == nil && error.kind == .memory
+    let lacksMemory: Bool = function == nil ? error.kind == .memory : error.isFromFullMemory
+    return failure == .passing || failure == .stop(.storage) || lacksLeader || lacksMemory
   }
 
   /// Whether an error of an append would meet any rows, so that no message is at fault.
@@ -190,4 +191,9 @@ final class KafkaTarget {
 private struct IdentityFunction: FunctionObject {
   var name: String { "identity" }
   func invoke(_ call: borrowing Call) -> Cell { call[0].copy() }
+}
+
+extension ScriptError {
+  /// Whether the process lacks memory even for the largest message, so that the present one is not at fault.
+  var isFromFullMemory: Bool { kind == .memory && (try? BufferPool.checkRoom(bytes: 32 << 20)) == nil }
 }

@@ -169,7 +169,14 @@ final class KafkaWriter: @unchecked Sendable {
   /// - Returns: a failure if the messages are at fault.
   private func parse(_ indices: [Int]) throws -> Result<Parsed, ScriptError> {
     guard !stopping.isOpen else { throw Stop() }
-    return try attempt(isPassing: { FailureClass(of: $0) == .stop(.storage) }) {
+    var wasFull: Bool = false
+    // A batch that lacks memory is parsed again message by message. Memory may be freed just after a failed attempt.
+    func isPassing(_ error: ScriptError) -> Bool {
+      let isFull: Bool = indices.count == 1 && error.isFromFullMemory
+      defer { wasFull = isFull }
+      return isFull || wasFull && error.kind == .memory || FailureClass(of: error) == .stop(.storage)
+    }
+    return try attempt(isPassing: isPassing) {
       var offsets: [Int64] = []
       var rows: TableSnapshot =
         try builtIn.map { try parse(indices, with: $0, offsets: &offsets) } ?? call(with: indices)
