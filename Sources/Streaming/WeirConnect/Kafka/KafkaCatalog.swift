@@ -23,7 +23,7 @@ package enum KafkaCatalog {
       let (producer, topic): (KafkaProducer, String) = (try producer(call), try checked(topic: try call.string(1)))
       guard call[2].isPlainScalar else { throw call.expected(2, "a scalar") }
       guard let format = try KafkaFormat(call, 4) else { throw call.expected(4, "a string or a BOOL") }
-      let isChosen: Bool = call.has(5) && !call[5].isNull
+      let isChosen: Bool = call.hasValue(5)
       guard let partition = isChosen ? Int32(exactly: try call.int(5)) : -1, !isChosen || partition >= 0 else {
         throw call.invalid(5, "must be the number of a partition")
       }
@@ -129,7 +129,7 @@ package enum KafkaCatalog {
     guard kind == .producer || settings.values["group.id"]?.isEmpty == false else {
       throw call.invalid(0, "needs a group.id")
     }
-    let callback: Function? = call.has(1) && !call[1].isVoid ? try call.function(1) : nil
+    let callback: Function? = call.hasValue(1) ? try call.function(1) : nil
     if let callback {
       try call.session.requireJobs(to: "pass `errCallback`")
       try call.session.checkArgumentCount(callback, 3)
@@ -202,7 +202,7 @@ package enum KafkaCatalog {
 
   private static func poll(_ call: borrowing Call, count: Int, timeoutAt index: Int) throws -> AnyVector {
     let consumer: KafkaConsumer = try consumer(call)
-    let timeout: Int = call.has(index) && !call[index].isNull ? try call.int(index) : 1000
+    let timeout: Int = call.hasValue(index) ? try call.int(index) : 1000
     guard (0...Int(Int32.max)).contains(timeout) else { throw call.invalid(index, "must be milliseconds, from 0") }
     return try consumer.poll(count: count, milliseconds: timeout, as: try KafkaFormat(call, index + 1))
   }
@@ -245,4 +245,9 @@ package enum KafkaCatalog {
     try columns.text("status") { $0.status }
     return .table(try columns.table())
   }
+}
+
+extension Call {
+  /// Whether an argument is given. The vendor's plug-in takes a null of any type for an omitted one.
+  func hasValue(_ index: Int) -> Bool { has(index) && !self[index].isNull }
 }

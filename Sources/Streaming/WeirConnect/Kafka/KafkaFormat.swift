@@ -19,9 +19,9 @@ enum KafkaFormat: String {
   private static let depthMax: Int = 200
 
   /// Reads a name, or a BOOL that is true for JSON.
-  /// - Returns: nil for an omitted argument.
+  /// - Returns: nil for an argument that is omitted or null.
   init?(_ call: borrowing Call, _ index: Int) throws {
-    guard call.has(index), !call[index].isVoid else { return nil }
+    guard call.hasValue(index) else { return nil }
     let isFlag: Bool = call[index].isScalar && call[index].elementType == .bool
     let name: String = isFlag ? (try call.bool(index, default: true) ? "JSON" : "DOLPHINDB") : try call.string(index)
     guard let format = KafkaFormat(rawValue: name.uppercased()) else {

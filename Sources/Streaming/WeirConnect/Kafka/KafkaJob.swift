@@ -24,8 +24,10 @@ final class KafkaJob: SessionlessObject, TextRepresentable, @unchecked Sendable 
   /// Reads the arguments of `kafka::createSubJob`, and the positions in its table.
   init(_ call: borrowing Call, _ consumer: KafkaConsumer, id: String) throws {
     let (author, parser): (SessionContext, Function) = (call.session, try call.function(2))
-    let (throttle, isTable): (Double, Bool) = (try call.double(4, default: 1), try call.bool(6, default: false))
-    let (batchSize, depth): (Int, Int) = (try call.int(7, default: 0), try call.int(8, default: 1_000_000))
+    let throttle: Double = call.hasValue(4) ? try call.double(4, default: 1) : 1
+    let isTable: Bool = call.hasValue(6) ? try call.bool(6, default: false) : false
+    let batchSize: Int = call.hasValue(7) ? try call.int(7) : 0
+    let depth: Int = call.hasValue(8) ? try call.int(8) : 1_000_000
     guard (0...1e9).contains(throttle) else { throw call.invalid(4, "must be a number of seconds, from 0") }
     guard depth > 0 else { throw call.invalid(8, "must be positive") }
     guard parser.parameters.required <= (isTable ? 1 : 4), parser.parameters.most != 0 else {
@@ -36,7 +38,7 @@ final class KafkaJob: SessionlessObject, TextRepresentable, @unchecked Sendable 
     user = author.user
     created = author.host.clock.localNanoseconds()
     let byDefault: Bool = !consumer.client.commitsByItself
-    commitsBatches = call.has(5) && call[5].isNull ? byDefault : try call.bool(5, default: byDefault)
+    commitsBatches = call.hasValue(5) ? try call.bool(5, default: byDefault) : byDefault
     let session: SessionContext = author.makeHandlerSession()
     let target: KafkaTarget = try KafkaTarget(call, for: session)
     if let count = ((parser as? ObjectFunction)?.object as? MessageParser)?.fields.count, target.instants == nil,
