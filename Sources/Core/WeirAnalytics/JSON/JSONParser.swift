@@ -47,7 +47,8 @@ package struct JSONParser {
 
   private init(_ bytes: TextBytes, path: String? = nil) {
     (self.bytes, self.path) = (bytes, path)
-    index = bytes.starts(with: DecodedText.byteOrderMark) ? DecodedText.byteOrderMark.count : 0
+    // The first byte spares each short document the array of the mark.
+    index = bytes.first == 0xEF && bytes.starts(with: DecodedText.byteOrderMark) ? DecodedText.byteOrderMark.count : 0
   }
 
   /// Parses a text with one document.

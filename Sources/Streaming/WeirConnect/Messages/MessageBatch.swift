@@ -29,7 +29,7 @@ struct MessageBatch {
 
   private static let payloadBytesMax = 16 << 20
   private static let excerptBytes = 4096
-  /// A backlog of this many messages gets room for a full queue at once.
+  /// A backlog of this many Kafka messages gets room for a full queue at once.
   private static let largeCount = 4096
   private static let reservedCount = 1 << 18
   private static let tooLarge = KernelError.value("the message is larger than \(payloadBytesMax >> 20) MiB")
@@ -53,7 +53,7 @@ struct MessageBatch {
 
   mutating func add(contentsOf other: MessageBatch) {
     // Each doubling would touch new pages, which costs more than the rest of a message's way through the queue.
-    if entries.count >= Self.largeCount, entries.capacity < Self.reservedCount {
+    if entries.count >= Self.largeCount, entries[0].position != nil {
       entries.reserveCapacity(Self.reservedCount)
       bytes.reserveCapacity(Self.payloadBytesMax)
     }
