@@ -173,6 +173,41 @@ p = kafka::producer({cluster.config()})""")
     assert "was not delivered" in server.log.read_text()
 
 
+def test_the_clients_of_a_script_share_one_wait_for_their_brokers(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.stop()
+    # A wait for each producer would outlast the time limit of the run.
+    script = f"""def send(n) {{ p = kafka::producer({cluster.config()}); kafka::produce(p, "t", n, n, true); return p }}
+producers = loop(send, 1..70)"""
+    run = weir(tmp_path, script, *allowing(tmp_path, *cluster.ports, more="closeWaitSeconds=2"))
+    assert run.returncode == 1
+    assert "kafka::produce: a message to 't' was not delivered" in run.stderr
+
+
+def test_a_full_memory_makes_no_message_bad(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.send("t", ["1", "1000", "2"])
+    script = f"""{WAIT}share table(1:0, [`n], [INT]) as x
+go
+def parse(m) {{ return table([size(cumsum(take(1.5, 1000000 * int(m))))] as n) }}
+{assigned(cluster)}held = array(ANY, 0)
+try {{ for (i in 0:1000) held.append!(rand(1.0, 500000)) }} catch (e) {{}}
+job = kafka::createSubJob(c, x, parse, "j")
+waitFor(def() -> kafka::getJobStat().lastErrMsg[0] like "%out of memory%")
+held = NULL
+{done(3)}print(x.n, kafka::getBadMessages().message)"""
+    options = allowing(tmp_path, *cluster.ports, more="maxMemSize=0.25")
+    assert printed(tmp_path, script, *options) == ["[1000000,2000000]", '["1000"]']
+
+
+def test_a_null_stands_for_an_omitted_argument(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.send("t", ["[7]"])
+    script = f"""{PARSE}{TARGETS["shared"]}
+{assigned(cluster)}print(kafka::consumerPoll(c, 60000, "")[1][2][0])
+job = kafka::createSubJob(c, x, parse, "j", 00F, 00b, 00b, 00i, 00l)
+stat = kafka::getJobStat()
+print(stat.throttle[0], stat.batchSize[0])"""
+    assert printed(tmp_path, script) == ["7", "1", "0"]
+
+
 def test_a_parser_gets_the_parts_of_each_message(cluster: Cluster, tmp_path: Path) -> None:
     cluster.send("t", ["a", b"\xff", None], key="k", timestamp=5)
     script = f"""{WAIT}share table(1:0, `size`k`topic`time, [INT, STRING, STRING, LONG]) as x
