@@ -46,7 +46,7 @@ def stream(chance: random.Random, name: str) -> str:
         options += chance.choice(["", "", "|pre_filter(v > 10)"])
         return (
             f"create stream {name} {newer} from m {partition} stream_options({options}) into results.{name} as "
-            f"select _twstart t, _twend last_t, {ITEMS[0]} from %%trows"
+            f"select _twstart t, _twend last_t, _twrownum k, {ITEMS[0]} from %%trows"
         )
     items = "count(*) n, avg(v) a" if "fill" in older else items
     expired = "1 watermark 1s" if "count" in older else chance.randrange(2)
@@ -155,6 +155,20 @@ def test_an_old_row_of_a_stream_that_is_partitioned_by_a_column(statement):
         run(weir, create, load, "flush database d", statement)
         found, expected = run(weir, "select t, n, total, s from results.x", query)
         assert sorted(found.data) == sorted(expected.data)
+
+
+@pytest.mark.parametrize("mode", ["plain", "eager"])
+def test_rows_that_a_new_tag_moves_into_flushed_windows_count_once(mode):
+    create = (
+        "create stream x interval(10s) sliding(10s) from m partition by g into results.x as "
+        "select _twstart t, _twrownum k from %%trows"
+    )
+    load = "insert into c0 using m tags (0) (ts) values " + " ".join(f"({n}1000)" for n in range(1, 60))
+    behind = "insert into c1 using m tags (1) (ts) values (22000)"
+    with Process(environment={"WEIR_EXECUTION_MODE": mode}) as weir:
+        assert not weir.run(SCHEMA.replace(";", " keep 36500;", 2))[0].error
+        run(weir, create, load, behind, "flush database d", "alter table c1 set tag g = 0")
+        assert run(weir, "exec k from results.x order by t")[0].data == [1, 2] + [1] * 56
 
 
 @pytest.mark.optimised

@@ -88,6 +88,10 @@ extension EventStreamCore {
     }
     var input = StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows)
     input.expiry = ledger.expiry
+    // The table has these rows, but the new partition has not taken them. As a pending input they may go in parts.
+    let steps: ArraySlice<StreamStep> = source.pendingSteps
+    source.pendingSteps = [StreamStep(.input(input), now: now)] + steps.dropFirst()
+    defer { source.pendingSteps = steps }
     try take(input, now: now)
   }
 
