@@ -15,6 +15,11 @@ DELETE = "delete from c0 where ts = {old}"
 RETAG = "alter table c0 set tag g = 1"
 VIRTUAL = """create stable vm (ts timestamp, s int, v int) tags (g int) virtual 1;
     create vtable v0 (s from c0.s, v from c0.v) using vm tags (0); insert into c0 values ({first} - 5, 0, 0);"""
+# A delete from c0 removes the rows that only it has, and changes those that it shares with `other`.
+MERGED = """create table other (ts timestamp, v int);
+    create vtable merged (ts timestamp, s int from c0.s, v int from other.v);"""
+# The open window of this table is far behind those of the others.
+BEHIND = "insert into c3 using m tags (3) values ({old} + 1, 1, 1)"
 # The statements before the stream, its definition, and the changes.
 CASES = [
     ("", f"count_window(4) from m partition by tbname {EVENT}", [LATE, UPDATE, DELETE]),
@@ -27,6 +32,12 @@ CASES = [
     ("", f"session(ts, 2s) from m {EVENT}", ["{keep}", LATE + " (0, 0, 0)", DELETE]),
     ("", f"into o as {ITEMS} m interval(1m) fill(null)", ["{keep}", LATE]),
     (VIRTUAL, f"into o as {ITEMS} vm partition by g interval(10s)", [LATE, "insert into c0 values ({first}, 1, 1)"]),
+    ("", f"session(ts, 2s) from m partition by g {EVENT}", [BEHIND, "alter table c3 set tag g = 0"]),
+    (
+        MERGED,
+        f"count_window(4) from merged {EVENT}",
+        ["insert into other values ({old}, 1)", "delete from c0 where ts between {old} and {old} + 5000"],
+    ),
 ]
 
 

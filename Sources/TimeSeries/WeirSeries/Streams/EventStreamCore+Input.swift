@@ -163,24 +163,35 @@ extension EventStreamCore {
   }
 
   /// Takes in any input of the selected partition.
+  /// - Parameter isWhole: false if more rows of the same statement follow.
   private func take(
-    _ input: StreamInput, into windows: WindowStreamCore, _ draft: inout EventDraft, _ now: Int64
+    _ input: StreamInput, isWhole: Bool = true, into windows: WindowStreamCore, _ draft: inout EventDraft, _ now: Int64
   ) throws {
     let number: Int = windows.partitions.lowerBound
     let hasSilentDelete: Bool = !plan.options.countsDeleted && input.deleted != nil
+    // A shift of count windows has events in all later parts, or in none. So a silent delete goes first.
+    if hasSilentDelete, input.inserted.count > 0, windows.countBook != nil {
+      var rest: StreamInput = input
+      var removal: StreamInput = try input.selecting { try $0.subset([]) }
+      removal.deleted = rest.deleted.take()
+      let steps: ArraySlice<StreamStep> = plan.source.pendingSteps
+      defer { plan.source.pendingSteps = steps }
+      plan.source.pendingSteps = [removal, rest].map { StreamStep(.input($0), now: now) } + steps.dropFirst()
+      try take(removal, isWhole: false, into: windows, &draft, now)
+      plan.source.pendingSteps.removeFirst()
+      return try take(rest, into: windows, &draft, now)
+    }
     // New rows may join a window that the delete of the same input opens again.
     let isSilent = !plan.options.countsDeleted && (input.inserted.count == 0 || !windows.book.removalsMoveStarts)
-    // A shift of count windows has events in all later parts, or in none.
-    let allowsParts: Bool = isSilent || !hasSilentDelete || windows.countBook == nil
     var hasRows: Bool = false
-    try windows.admit(input, deletesSilently: isSilent, allowsParts: allowsParts, now: now) { part, final in
+    try windows.admit(input, deletesSilently: isSilent, now: now) { part, final in
       var part: StreamInput = part
       hasRows = hasRows || part.hasRows
       if hasSilentDelete, windows.progress?.shifts[number] != nil { part.deleted = part.deleted ?? part.inserted }
       try apply(part, sparing: final, to: windows, in: number, now)
       if windows.isDetached {
         draft.append(try EventFinder(windows, rules).takeOccasions(), in: number)
-      } else if hasRows || input.deleted == nil {
+      } else if isWhole, hasRows || input.deleted == nil {
         // Whether a delete still finds the rows of final windows depends on a flush.
         try EventFinder(windows, rules).findEvents(&draft)
       }

@@ -208,11 +208,10 @@ final class WindowStreamCore: StreamCore {
   /// Prepares the state for an input: brings its windows into memory, and notes where the table will differ.
   /// - Parameters:
   ///   - deletesSilently: whether deleted rows cause no output.
-  ///   - allowsParts: whether distant rows may go into detached books.
   ///   - take: applies a part of the input without the rows of final windows. It also gets those windows if the part
   ///     comes near them. It has to compute the output of a detached book. The last part is for the core's own book.
   func admit(
-    _ input: StreamInput, deletesSilently: Bool = false, allowsParts: Bool = true, now: Int64,
+    _ input: StreamInput, deletesSilently: Bool = false, now: Int64,
     take: (StreamInput, FinalWindows?) throws -> Void
   ) throws {
     // The first pass keeps a row with a wrong clock from reading all windows back.
@@ -225,7 +224,6 @@ final class WindowStreamCore: StreamCore {
       try lowerFloors(for: second.input, now: now)
       try take(try withoutUncountedRows(second.input), isDetached ? second.final : second.final ?? first.final)
     }
-    guard allowsParts else { return try takePart(first.input) }
     try takeInParts(first.input, deletesSilently: deletesSilently, now: now, take: takePart)
   }
 
