@@ -41,6 +41,7 @@ MISTAKES = [
     ("kept-definition", STABLE.replace("w varchar(8)", "w varchar(9)"), "`w` is VARCHAR(8), not VARCHAR(9)"),
     ("kept-definition", STABLE.replace("id float", "id float, k int"), "it has no tag `k`"),
     ("kept-definition", STABLE.replace("v int, w varchar(8)", "w varchar(8), v int"), "`v` comes before `w`"),
+    ("kept-definition", STABLE.replace("v int", "v int primary key"), "`v` is no part of its key"),
 ]
 MEANT = f"""select diff(v) from m partition by tbname; select diff(v) from a; select diff(v) from m where tbname = 'a';
 select diff(v) from m partition by id; select diff(v) from m where v > 5; select diff(v) from m where ts > 3500;
@@ -54,6 +55,10 @@ CREATE STREAM IF NOT EXISTS s /* hourly */
   {QUERY.replace("select", "SELECT").replace(", ", ",").replace("'", '"')};
 create view if not exists u as select v from m; create topic if not exists p as select v from m;
 alter stable m add column k int; alter stable m modify tag site varchar(20); {STABLE};
+create stable born (ts timestamp, v int) tags (since timestamp); create table n using born tags (5);
+insert into n using born tags (now) values (1000, 1); insert into born (tbname, since, ts) values ('n', now, 2000);
+create stable j (ts timestamp, v int) tags (t json); create table j1 using j tags ('{{"a": 1, "b": 2}}');
+insert into j1 using j tags ('{{"b":2,"a":1}}') values (1000, 1);
 """
 
 
@@ -81,3 +86,9 @@ def test_a_setting_makes_it_an_error_unless_a_comment_silences_it(tmp_path: Path
 def test_right_programs_stay_quiet(tmp_path: Path) -> None:
     done = run(tmp_path, MEANT, "allWarningsAsErrors=true")
     assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_a_writer_that_repeats_its_tags_gets_few_warnings(tmp_path: Path) -> None:
+    inserts = [f"insert into a using m tags ('west', 0.1) values ({5000 + n}, 1, 'a');\n" for n in range(20)]
+    done = run(tmp_path, "".join(inserts) + "insert into b using m (id) tags (3) values (5000, 1, 'a');")
+    assert re.findall(r"the tag `(\w+)`", done.stderr) == ["site", "site", "site", "id"]

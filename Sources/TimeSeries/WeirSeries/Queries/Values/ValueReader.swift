@@ -9,6 +9,7 @@ struct ValueReader {
   init(_ context: QueryContext) { self.context = context }
 
   var clock: SeriesClock { context.clock }
+  var now: Int64 { context.now }
 
   func value(_ expression: Expression?, for column: SeriesColumn) throws -> Scalar {
     guard let expression else { throw KernelError.arguments("`\(column.name)` gets no value") }

@@ -74,9 +74,8 @@ final class InsertRun {
   /// The number of the last draft with a new child.
   private var lastCreating = 0
   private var runs: [Run] = []
-  /// See `isTagCheckDue`. After the first ones, only the tables at the powers of two are compared.
+  /// See `isTagCheckDue`.
   private var taggedCount: Int = 0
-  private static let checkedTagsMax: Int = 16
   private var lastDatabase: (qualifier: Identifier?, database: SeriesDatabase)?
   /// Whether all values have been checked. An error before that has changed nothing.
   private(set) var isChecked = false
@@ -221,8 +220,7 @@ final class InsertRun {
   /// Counts a table that exists and gets values for its tags, and tells whether to compare them.
   private func isTagCheckDue() -> Bool {
     taggedCount += 1
-    return taggedCount <= Self.checkedTagsMax || taggedCount.nonzeroBitCount == 1
-      || owner.session.fails(on: .ignoredTag)
+    return owner.comparesTags(ofTable: taggedCount)
   }
 
   private func add(_ rows: Range<Int>, ofTable ordinal: Int32, to draft: Draft, at span: SourceSpan) {
@@ -331,7 +329,9 @@ final class InsertRun {
         try add(row..<row + 1, target, to: known, namesChildren: true)
         guard written.areConstant, target.subtable == nil, isTagCheckDue() else { continue }
         for case (let index, let tag?) in tagIndices.enumerated() {
-          try owner.reportIgnoredTag(tag, of: known) { try value(at: first + index, for: family.tags[tag], reader) }
+          try owner.reportIgnoredTag(tag, of: known, reader) {
+            try value(at: first + index, for: family.tags[tag], reader)
+          }
         }
         continue
       }

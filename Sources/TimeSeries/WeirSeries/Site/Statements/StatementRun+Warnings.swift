@@ -11,6 +11,15 @@ extension StatementRun {
 
   // MARK: Tags
 
+  /// A writer repeats its tags in every statement, so a session hears of one tag of a super table only so often.
+  private static let tagWarningsMax: Int = 3
+
+  /// Whether to compare the tags of the table with a number in its statement, counted from 1. After the first ones,
+  /// only the tables at the powers of two are compared.
+  func comparesTags(ofTable number: Int) -> Bool {
+    number <= 16 || number.nonzeroBitCount == 1 || session.fails(on: .ignoredTag)
+  }
+
   /// Reports the values of a `using` clause that differ from the tags of a table that exists.
   func reportIgnoredTags(_ clause: SubtableClause, of table: SeriesTable, _ reader: ValueReader) throws {
     guard let family = table.family, family.name == clause.superTable.last.seriesText,
@@ -20,7 +29,9 @@ extension StatementRun {
       guard let tag = clause.tagNames.isEmpty ? index : family.tags.index(of: clause.tagNames[index]) else { continue }
       switch written.kind {
       case .constant(.string(let literal)) where table.tags[tag].letters == literal.text: continue
-      case .constant, .name: try reportIgnoredTag(tag, of: table) { try reader.value(written, for: family.tags[tag]) }
+      case .constant(.number(let literal)) where literal.bigint.map(Scalar.integer) == table.tags[tag]: continue
+      case .constant, .name:
+        try reportIgnoredTag(tag, of: table, reader) { try reader.value(written, for: family.tags[tag]) }
       // An expression may call script code, or give another value each time.
       default: continue
       }
@@ -28,18 +39,31 @@ extension StatementRun {
   }
 
   /// - Parameter value: reads the given value. One that is null or invalid says nothing about the tag.
-  func reportIgnoredTag(_ tag: Int, of table: SeriesTable, value: () throws -> Scalar) throws {
+  func reportIgnoredTag(_ tag: Int, of table: SeriesTable, _ reader: ValueReader, value: () throws -> Scalar) throws {
     // A value that is not stored has no losses of its own.
     guard let receiver = LossReceiver.suspend() else { return }
     let given: Scalar = (try? value()) ?? .null
     LossReceiver.ofTask.value = receiver
-    guard !given.isNull, given != table.tags[tag] else { return }
+    // A tag that is given as `now` means the creation of the table.
+    guard !given.isNull, given != table.tags[tag], given != .integer(reader.now), let family = table.family,
+      family.tags[tag].type.kind != .json || Self.members(ofJSON: given) != Self.members(ofJSON: table.tags[tag])
+    else { return }
+    let key: String = "ignored-tag \(family.database.name) \(family.name) \(tag) "
+    guard
+      session.fails(on: .ignoredTag)
+        || (0..<Self.tagWarningsMax).contains(where: { session.notices.isFirst(key + "\($0)") })
+    else { return }
     let mayRead: Bool = try permits(.read, to: .table(table))
     try Loss(
       .ignoredTag, count: 1, target: "the tag `\(table.tagColumns[tag].name)` of a table that exists",
       example: mayRead ? "`\(table.name)` has \(table.tags[tag].literal), not \(given.literal)" : nil,
       hint: "change a tag with `alter table … set tag`"
     ).report()
+  }
+
+  /// The members of a JSON tag, without their order and their blanks.
+  private static func members(ofJSON tag: Scalar) -> Set<String> {
+    Set((tag.letters ?? "").filter { !$0.isWhitespace }.split { "{,}".contains($0) }.map(String.init))
   }
 
   // MARK: History
@@ -79,7 +103,10 @@ extension StatementRun {
     // An invalid definition is no error here.
     guard !site.isRepeating, let columns = try? columns(create.columns), let tags = try? self.columns(create.tags),
       let stored = family?.columns ?? table?.columns,
+      case let lacksKey = create.columns.dropFirst().first?.isKey == true
+        && (family?.store ?? table?.store)?.hasSecondKey == false,
       let difference = Self.difference(columns, from: stored, "column")
+        ?? (lacksKey ? "`\(columns[1].name)` is no part of its key" : nil)
         ?? Self.difference(tags, from: family?.tags ?? table?.tagColumns ?? [], "tag")
     else { return }
     guard try permits(.describe, to: family.map { .family($0) } ?? table.map { .table($0) }) else { return }
