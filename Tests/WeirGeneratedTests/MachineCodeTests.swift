@@ -46,6 +46,17 @@ import Testing
       // A NaN of FLOAT goes into a vector of DOUBLE.
       "f = float(3e38) * 9 * 0; v = array(DOUBLE, 9); for (i in 0:9) { v[i] = f; v.append!(f) }",
       "v = 1..40; for (i in 0:50) v[i] = v[i] * 2",
+      // The interpreter makes a variable null that the code has checked in earlier turns.
+      "v = take(1.5 2 3 4 NULL, 60); x = 1.0; s = v + 0; for (i in 0:60) { s[i] = x * 2; x = v[i] + 1 }",
+      "v = take(1 2 3 4 NULL, 60); x = 1; s = v + 0; for (i in 0:60) { for (j in 0:3) s[i] = x + j; x = v[i] + 1 }",
+      // A rare path changes a checked variable, and a checked index.
+      "v = 2.5 NULL; x = 1.0; s = take(0.0, 60); for (i in 0:60) { s[i] = x * 2; if (i % 7 == 6) x = v[i % 2] }",
+      "v = 1..9; s = 0; for (i in 0:60) { k = i % 9; s += v[k]; if (i % 7 == 6) k += i / 9; v[k] = v[k] + 1 }",
+      // A range changes its type, and `break` ends ranges and vectors.
+      "s = 0; for (i in 0:40) { if (i % 3 == 0) n = 5l else n = 5; for (j in 0:n) { s = j * 999999999; t = s + 1 } }",
+      "v = 1..9; s = 0; for (i in 0:40) { for (j in 0:9) { if (j > i % 9) break; for (x in v) { s += x; break } } }",
+      // A null waits for its check while a branch and a call pass.
+      "v = take(1.5 2 NULL, 60); s = v + 0; for (i in 0:60) s[i] = v[i] * 0 + iif(i % 2 == 0, exp(i * 0.1), 1.0) * 2",
     ])
     func unusualLoopsRunAlikeAllWays(script: String) {
       let translated = LoopRun(script, threshold: 0, machineCode: 1)

@@ -36,7 +36,6 @@ final class InstructionGraph {
     var live: [Register] = []
     /// Whether only `isArithmetic` instructions read the result. Their checks then stand for its own.
     var isIntermediate: Bool = false
-    var predecessorCount: Int = 0
     /// In the first node of a step, the number of its instructions.
     var stepLength: Int = 0
     /// The fewest instructions that lead here from the beginning of a turn.
@@ -45,8 +44,8 @@ final class InstructionGraph {
     var label: Int = -1
     var exitLabel: Int = -1
     var isEmitted: Bool = false
-    /// The cells that are known to hold no special value when the instruction begins.
-    var checked: [TypedInstruction.Words] = []
+    /// The facts that hold on all paths to the instruction so far; nil before the first path.
+    var facts: [CheckedFact]?
 
     init(_ address: Address, first: Node?) {
       self.address = address
@@ -55,6 +54,7 @@ final class InstructionGraph {
 
     var opcode: TypedInstruction.Opcode { address.pointee.opcode }
     var beginsTurn: Bool { opcode == .nextNumber || opcode == .nextElement || opcode == .turn }
+    var commutes: Bool { opcode == .addDoubles || opcode == .multiplyDoubles }
     /// Whether it is an operator of doubles that gives NaN for a NaN.
     var isArithmetic: Bool {
       [.addDoubles, .subtractDoubles, .multiplyDoubles, .divideDoubles, .ratioDoubles].contains(opcode)
@@ -70,6 +70,8 @@ final class InstructionGraph {
   private(set) var nodes: [Node] = []
   /// The variables that have a register.
   private(set) var homes: [Operand] = []
+  /// The variables that are read by more than moves, stores and tests for null.
+  private(set) var operatorInputs: [TypedInstruction.Words] = []
   /// The index of each node by its address.
   private var indices: [Int: Int] = [:]
 
@@ -77,10 +79,6 @@ final class InstructionGraph {
     self.program = program
     for version in program.placed { add(version) }
     allocateVariables()
-    for node in nodes where node.opcode != .jump {
-      if node.beginsTurn { node.predecessorCount += 1 }
-      for successor in successors(of: node) { successor.predecessorCount += 1 }
-    }
     measureDistances()
   }
 
@@ -98,7 +96,7 @@ final class InstructionGraph {
   @inline(never)
   private func successors(of node: Node) -> [Node] {
     let at: Address = node.address
-    guard at.pointee.isTyped else { return [] }
+    guard at.pointee.isTyped || node.opcode == .endCursor else { return [] }
     var found: [Node] = []
     for address in [node.opcode == .turn ? nil : at + 1, at.pointee.target, at.pointee.failure] {
       if let address, let successor = self.node(at: destination(address)) { found.append(successor) }
@@ -134,6 +132,11 @@ final class InstructionGraph {
         let outputs: TypedInstruction.Words = matrixValues.unsafelyUnwrapped.assumingMemoryBound(to: RawCell.self)
         node.result = Operand(cell: outputs + 1, tag: Cell.longTag, kind: .value)
       }
+      if node.container == nil, ![.checkTag, .move, .assign, .isNull].contains(node.opcode) {
+        for case let input? in [node.left, node.right] where input.kind == .variable {
+          if !operatorInputs.contains(input.cell) { operatorInputs.append(input.cell) }
+        }
+      }
       indices[Int(bitPattern: at)] = nodes.count
       nodes.append(node)
       nodes[start].stepLength += 1
@@ -162,9 +165,12 @@ final class InstructionGraph {
         return node.left?.cell == result.cell || node.right?.cell == result.cell || node.container?.cell == result.cell
       }
       nodes[index].isIntermediate = !reads.isEmpty && reads.allSatisfy { nodes[$0].isArithmetic }
-      let free: Int? = ends.indices.first {
+      let fitting: [Int] = ends.indices.filter {
         ends[$0] <= index && Self.temporaryRegisters[$0].isFloating == result.isFloating
       }
+      // A result in the register of the right operand costs a copy, unless the operands may change places.
+      let avoided: Register? = nodes[index].commutes ? nil : nodes[index].right?.register
+      let free: Int? = fitting.first { Self.temporaryRegisters[$0] != avoided } ?? fitting.first
       guard let lastRead = reads.last, let free else { continue }
       ends[free] = lastRead
       for other in index...lastRead {

@@ -128,9 +128,7 @@ extension LoopTranslator {
   @inline(never)
   private func emitDoubles(_ form: X86Encoder.Form, _ node: Node) {
     let isDivision: Bool = form == .divideDouble
-    if form == .addDouble || form == .multiplyDouble, node.right?.register == node.result?.register {
-      swap(&node.left, &node.right)
-    }
+    if node.commutes, node.right?.register == node.result?.register { swap(&node.left, &node.right) }
     if node.isArithmetic { screen(node, isLast: isDivision || !node.isIntermediate) } else { check(node) }
     let target: Register = workRegister(of: node)
     load(target, location(of: node.left.unsafelyUnwrapped))

@@ -7,6 +7,11 @@ extension LoopTranslator {
     switch node.opcode {
     case .turn: emitCountingTurn(node)
     case .nextNumber, .nextElement: return emitNext(node)
+    case .endCursor:
+      // A range has nothing to release.
+      load(.rax, constant(noFastPath))
+      code.emit(.compare, .rax, pointee(node.address.cursor, offset: Self.offset(of: \.tag)))
+      leave(node, if: .equal)
     case .locate: return emitLocate(node)
     case .load8, .load32, .load64, .loadFloat, .store8, .store32, .store64, .size: return emitAccess(node)
     case .checkTag:
@@ -42,10 +47,12 @@ extension LoopTranslator {
     code.emit(.store32, .rax, count)
   }
 
+  static func offset(of field: PartialKeyPath<LoopCursor>) -> Int32 {
+    Int32(MemoryLayout<LoopCursor>.offset(of: field).unsafelyUnwrapped)
+  }
+
   private func emitNext(_ node: Node) -> Bool {
-    func field(_ path: PartialKeyPath<LoopCursor>) -> Location {
-      .memory(.rdx, Int32(MemoryLayout<LoopCursor>.offset(of: path).unsafelyUnwrapped))
-    }
+    func field(_ path: PartialKeyPath<LoopCursor>) -> Location { .memory(.rdx, Self.offset(of: path)) }
     let cursor: UnsafeMutablePointer<LoopCursor> = node.address.cursor
     let variable: Operand = node.result.unsafelyUnwrapped
     let isRange: Bool = node.opcode == .nextNumber
@@ -57,24 +64,27 @@ extension LoopTranslator {
     code.emit(.load, .rdx, constant(address: cursor))
     code.emit(.compareWithByte, field(\.remaining), 0)
     code.emitJump(to: label(at: node.address + 1), if: .equal)
-    if isRange {
+    let range: CheckedFact = CheckedFact(kind: .range, reach: .loop, cell: cursor, tag: variable.tag)
+    if isRange, !knows(range) {
       code.emit(.compareWith, field(\.tag), Int32(variable.tag))
       fail(node, if: .notEqual)
-    } else {
+      learn(range)
+    } else if !isRange {
       code.emit(.load, .rax, field(\.position))
       code.emit(.compare, .rax, view(of: vector, tag: variable.tag, \.readableCount))
       fail(node, if: .aboveOrEqual)
     }
     if !variable.keepsTag { fail(node, if: compareWithObjects(variable)) }
     emitCountingTurn(node)
-    code.emit(.load, .rax, field(\.position))
+    // No check follows, so the register of the variable may change.
+    let value: Register = variable.register ?? (variable.isFloating ? .xmm0 : .rax)
+    code.emit(.load, isRange ? value : .rax, field(\.position))
     code.emit(.load, .rcx, field(\.step))
-    code.emit(.add, .rcx, .register(.rax))
-    code.emit(.store, .rcx, field(\.position))
+    code.emit(.addTo, .rcx, field(\.position))
     code.emit(.increase, field(\.remaining), -1)
-    let value: Register = variable.isFloating ? .xmm0 : .rax
     if !isRange { loadElement(value, of: vector, tag: variable.tag, at: .rax) }
-    give(value, to: node)
+    // The ends of a range are not null, so no number between them is.
+    give(value, to: node, isOrdinary: isRange)
     return true
   }
 
@@ -104,17 +114,24 @@ extension LoopTranslator {
       return true
     }
     let index: Register = register(of: position, or: .rcx)
-    if node.result != nil {
-      code.emit(.compare, index, view(of: cell, tag: tag, \.readableCount))
+    let reach: CheckedFact.Reach = position.kind == .variable ? .turn : .step
+    func bound(_ kind: CheckedFact.Kind) -> CheckedFact {
+      CheckedFact(kind: kind, reach: reach, cell: position.cell, container: cell, tag: tag)
+    }
+    let isLoad: Bool = node.result != nil
+    // The nodes copy elements that are shared.
+    if !knows(bound(isLoad ? .readable : .writable)) {
+      code.emit(.compare, index, view(of: cell, tag: tag, isLoad ? \.readableCount : \.writableCount))
       fail(node, if: .aboveOrEqual)
+      learn(bound(.readable))
+      if !isLoad { learn(bound(.writable)) }
+    }
+    if isLoad {
       let target: Register = workRegister(of: node)
       loadElement(target, of: cell, tag: tag, at: index)
       if node.opcode == .loadFloat { giveFloat(target, to: node) } else { give(target, to: node) }
       return true
     }
-    // The nodes copy elements that are shared.
-    code.emit(.compare, index, view(of: cell, tag: tag, \.writableCount))
-    fail(node, if: .aboveOrEqual)
     let value: Operand = node.left.unsafelyUnwrapped
     let source: Register = register(of: value, or: value.isFloating ? .xmm0 : .rax)
     let (target, width) = element(of: cell, tag: tag, at: index)

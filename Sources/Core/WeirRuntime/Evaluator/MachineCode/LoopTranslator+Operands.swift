@@ -66,8 +66,8 @@ extension LoopTranslator {
     } else if result.kind == .variable, let register = home(of: result) {
       load(register, memory(of: result))
     }
-    checked.removeAll { $0 == result.cell }
-    if isOrdinary { checked.append(result.cell) }
+    forget(result.cell)
+    if isOrdinary { learn(ordinariness(of: result)) }
   }
 
   @inline(never)
@@ -81,7 +81,7 @@ extension LoopTranslator {
   /// Whether an INT or LONG is known not to be null, or a FLOAT or DOUBLE to be greater than null, and so not NaN.
   @inline(never)
   func isOrdinary(_ operand: Operand) -> Bool {
-    guard operand.kind == .constant else { return checked.contains(operand.cell) }
+    guard operand.kind == .constant else { return knows(ordinariness(of: operand)) }
     let value: RawCell = operand.cell.pointee
     return operand.isFloating ? value.double > .null : value.isInteger && value.widened != .min
   }
@@ -102,31 +102,38 @@ extension LoopTranslator {
   /// Leaves the step unless the left operand, and the right one if there is one, are ordinary numbers.
   @inline(never)
   func check(_ node: Node) {
-    for case let operand? in [node.left, node.right] where !isOrdinary(operand) {
-      let isNull: Condition = compareWithNull(operand)
-      leave(node, if: operand.isFloating ? .belowOrEqual : isNull)
-      checked.append(operand.cell)
-    }
+    for case let operand? in [node.left, node.right] where !isOrdinary(operand) { check(operand, of: node) }
   }
 
-  /// The sign bit, so that `xmm14` compares as a negative number.
-  static let screenStart: UInt64 = 0x80 << 56
+  private func check(_ operand: Operand, of node: Node) {
+    emitCheck(of: operand, failure: exit(from: node))
+    learn(ordinariness(of: operand))
+  }
 
-  /// Checks the operands of arithmetic without a jump: `xmm14` keeps the greatest of their highest bytes, which is 0xFF
-  /// for a null. A NaN is found in the result of the formula.
+  @inline(never)
+  func emitCheck(of operand: Operand, failure: Int) {
+    let isNull: Condition = compareWithNull(operand)
+    code.emitJump(to: failure, if: operand.isFloating ? .belowOrEqual : isNull)
+  }
+
+  /// Checks the operands of a formula with one jump: `xmm14` keeps the greatest of their highest bytes, which is 0xFF
+  /// for a null. A NaN is found in the result of the formula. A variable gets a check of its own, which lasts.
   /// - Parameter isLast: whether the step is left here if any operand so far may have been null.
   @inline(never)
   func screen(_ node: Node, isLast: Bool) {
-    var hasScreened: Bool = false
     for case let operand? in [node.left, node.right] where !isOrdinary(operand) {
-      code.emit(.maximumBytes, .xmm14, .register(register(of: operand, or: .xmm1)))
-      hasScreened = true
+      let isFirst: Bool = knows(.screened)
+      if operand.kind == .variable || isFirst && isLast {
+        check(operand, of: node)
+      } else {
+        code.emit(isFirst ? .copyBits : .maximumBytes, .xmm14, .register(register(of: operand, or: .xmm1)))
+        forget(nil)
+      }
     }
-    guard hasScreened, isLast else { return }
+    guard isLast, !knows(.screened) else { return }
     code.emit(.compareDouble, .xmm14, constant(0xFF << 56))
     leave(node, if: .belowOrEqual)
-    // The next formula need not wait for this one.
-    load(.xmm14, constant(Self.screenStart))
+    learn(.screened)
   }
 
   /// Gives a node a DOUBLE, or leaves the step unless that is ordinary.

@@ -18,8 +18,9 @@ final class LoopTranslator {
 
   struct Output {
     let bytes: [UInt8]
-    /// The caller frees it.
+    /// The caller frees these two.
     let data: UnsafeMutableRawPointer
+    let calls: [Address]
     /// The instructions that begin a turn, and the offsets of their handlers.
     let entries: [Address]
     let offsets: [Int]
@@ -27,15 +28,19 @@ final class LoopTranslator {
 
   /// The words of the data that the code writes: the change of `MachineCodePolicy.credit`, and a copy of each register.
   private static let scratchWordCount: Int = 33
+  /// The last pass assumes no facts, so it is always sound.
+  private static let passCountMax: Int = 10
   private static let savedRegisters: [Register] = [.rbx, .r12, .r13, .r14, .r15]
 
   let graph: InstructionGraph
   let state: UnsafeMutablePointer<ExecutionState>
   var code: X86Encoder = X86Encoder()
-  /// The copies of instructions, which the caller frees.
-  private(set) var calls: [Address] = []
-  /// The cells that are known to hold no special value at this point of the code.
-  var checked: [TypedInstruction.Words] = []
+  /// The facts at this point of the code.
+  var facts: [CheckedFact] = []
+  /// False once a path lacks a fact that emitted code relies on.
+  var isSound: Bool = true
+  /// The copies of the instructions whose handlers the code calls.
+  private var calls: [Address] = []
   /// The views lie before the address in `r15`, in reverse order, and the words after it.
   private var views: [ElementView] = []
   private var words: [UInt64] = Array(repeating: 0, count: scratchWordCount)
@@ -46,40 +51,61 @@ final class LoopTranslator {
   private var outsideLabels: [Int] = []
   /// The label of the subroutine that fills the views of the vector in `rdx`.
   private let refreshLabel: Int
+  /// The label of the code that returns `rax` to the interpreter.
+  private let endLabel: Int
 
-  init(_ graph: InstructionGraph, state: UnsafeMutablePointer<ExecutionState>) {
+  private init(_ graph: InstructionGraph, state: UnsafeMutablePointer<ExecutionState>) {
     self.graph = graph
     self.state = state
     refreshLabel = code.makeLabel()
+    endLabel = code.makeLabel()
   }
 
-  func translate() -> Output {
+  /// A pass assumes the facts of the paths that it has seen so far. It is repeated until no later path lacks one.
+  static func translate(_ graph: InstructionGraph, state: UnsafeMutablePointer<ExecutionState>) -> Output {
     let entries: [Node] = graph.nodes.filter(\.beginsTurn)
-    pending = entries
+    var passCount: Int = 0
+    while true {
+      passCount += 1
+      for node in graph.nodes {
+        (node.label, node.exitLabel, node.isEmitted) = (-1, -1, false)
+        if passCount == passCountMax { node.facts = [] }
+      }
+      let translator: LoopTranslator = LoopTranslator(graph, state: state)
+      for entry in entries { translator.emitAll(from: entry) }
+      if translator.isSound { return translator.finish(entries) }
+      for call in translator.calls { call.deallocate() }
+    }
+  }
+
+  private func emitAll(from entry: Node) {
+    pending = [entry]
     while let node = pending.popLast() {
       var next: Node? = node
       while let node = next, !node.isEmitted { next = emit(node) }
     }
+  }
+
+  private func finish(_ entries: [Node]) -> Output {
+    let labels: [Int] = entries.map(emitEntry)
     emitExits()
     emitRefresh()
-    // The entries contain the address of the data, so all words have to exist before them.
-    _ = constant(Double.null.bitPattern)
-    let screenStart: Location = constant(Self.screenStart)
-    let variables: Location = constant(address: graph.program.variables)
     let viewBytes: Int = views.count * MemoryLayout<ElementView>.stride
     let data: UnsafeMutableRawPointer = .allocate(byteCount: viewBytes + words.count * 8, alignment: 16)
     data.initializeMemory(as: ElementView.self, from: views.reversed(), count: views.count)
     (data + viewBytes).initializeMemory(as: UInt64.self, from: words, count: words.count)
-    let offsets: [Int] = entries.map { emitEntry(to: $0, data: data + viewBytes, variables, screenStart) }
-    return Output(bytes: code.finish(), data: data, entries: entries.map(\.address), offsets: offsets)
+    let offsets: [Int] = labels.map { emitPrologue(to: $0, data: data + viewBytes) }
+    return Output(bytes: code.finish(), data: data, calls: calls, entries: entries.map(\.address), offsets: offsets)
   }
 
   /// - Returns: the node whose code has to follow; nil after a jump.
   private func emit(_ node: Node) -> Node? {
     node.isEmitted = true
     code.bind(label(of: node))
-    checked = node.predecessorCount == 1 ? node.checked : []
-    guard node.address.pointee.isTyped else {
+    facts = node.facts ?? []
+    node.facts = facts
+    if node.first == nil { learn(.screened) }
+    guard node.address.pointee.isTyped || node.opcode == .endCursor else {
       code.emitJump(to: exit(from: node))
       return nil
     }
@@ -104,7 +130,7 @@ final class LoopTranslator {
   func label(at address: Address) -> Int {
     let destination: Address = graph.destination(address)
     if let node = graph.node(at: destination) {
-      node.checked = checked
+      passFacts(to: node)
       pending.append(node)
       return label(of: node)
     }
@@ -130,27 +156,39 @@ final class LoopTranslator {
   /// The interpreted instructions that a turn saves, which is credited at its end.
   private func gain(of node: Node) -> Int32 { node.distance == .max ? 0 : Int32(node.distance) }
 
-  private func emitEntry(to node: Node, data: UnsafeMutableRawPointer, _ variables: Location, _ screen: Location) -> Int
-  {
+  /// - Returns: the offset of the handler.
+  private func emitPrologue(to label: Int, data: UnsafeMutableRawPointer) -> Int {
     let offset: Int = code.offset
     code.emit(.push, .register(.rbp))
     code.emit(.load, .rbp, .register(.rsp))
     // One more word aligns the stack for calls.
     for register in Self.savedRegisters + [.rax] { code.emit(.push, .register(register)) }
     code.emitAddress(UInt(bitPattern: data), to: .r15)
-    code.emit(.load, .rbx, variables)
-    let cost: Int32 = Int32(MachineCodePolicy.entryCost + 2 * views.count)
-    code.emit(.set, creditChange, -cost - gain(of: node))
-    code.emit(.set, .register(.rdx), 0)
-    if !views.isEmpty { code.emitCall(to: refreshLabel) }
-    loadVariables(all: true)
-    load(.xmm14, screen)
-    code.emitJump(to: node.label)
+    code.emitJump(to: label)
     return offset
   }
 
+  /// - Returns: the label that the prologue goes to.
+  private func emitEntry(to node: Node) -> Int {
+    let (start, refusal): (Int, Int) = (code.makeLabel(), code.makeLabel())
+    code.bind(start)
+    code.emit(.load, .rbx, constant(address: graph.program.variables))
+    let cost: Int32 = Int32(MachineCodePolicy.entryCost + 2 * views.count)
+    code.emit(.set, creditChange, -cost - gain(of: node))
+    code.emit(.loadDouble, .xmm15, constant(Double.null.bitPattern))
+    emitChecks(of: node, failure: refusal)
+    code.emit(.set, .register(.rdx), 0)
+    if !views.isEmpty { code.emitCall(to: refreshLabel) }
+    loadVariables(all: true)
+    code.emit(.xorBits, .xmm14, .register(.xmm14))
+    code.emitJump(to: node.label)
+    code.bind(refusal)
+    code.emit(.load, .rax, constant(address: graph.program.interpretedCopy(of: node.address)))
+    code.emitJump(to: endLabel)
+    return start
+  }
+
   private func emitExits() {
-    let end: Int = code.makeLabel()
     for node in graph.nodes where node.exitLabel >= 0 {
       code.bind(node.exitLabel)
       if node.opcode == .saveRandom { emitRestoringRandom(node.address) }
@@ -158,7 +196,7 @@ final class LoopTranslator {
       if node.address.pointee.isTyped { code.emit(.increase, pointee(graph.program.exitCounts + step), 1) }
       code.emit(.increase, creditChange, -Int32(node.stepLength))
       code.emit(.load, .rax, constant(address: node.address))
-      code.emitJump(to: end)
+      code.emitJump(to: endLabel)
     }
     for (address, label) in zip(outside, outsideLabels) {
       code.bind(label)
@@ -167,9 +205,9 @@ final class LoopTranslator {
         code.emit(.store, .rax, creditChange)
       }
       code.emit(.load, .rax, constant(address: address))
-      code.emitJump(to: end)
+      code.emitJump(to: endLabel)
     }
-    code.bind(end)
+    code.bind(endLabel)
     code.emit(.load, .rcx, creditChange)
     code.emit(.addTo, .rcx, pointee(graph.program.policy.credit))
     for register in [.rcx] + Self.savedRegisters.reversed() + [.rbp] { code.emit(.pop, .register(register)) }
@@ -212,7 +250,7 @@ final class LoopTranslator {
     for case let operand? in [node.left, node.right, node.container] where operand.kind != .variable {
       if let register = operand.register { store(register, in: operand) }
     }
-    let live: [Register] = node.live + [.xmm14]
+    let live: [Register] = knows(.screened) ? node.live : node.live + [.xmm14]
     for register in live { code.emit(register.isFloating ? .storeDouble : .store, register, copy(of: register)) }
     let call: Address = emitCall(copying: instruction)
     if let container = node.container, node.opcode != .locate, node.opcode != .storeEntry {
@@ -223,8 +261,10 @@ final class LoopTranslator {
     }
     loadVariables(all: false)
     for register in live { load(register, copy(of: register)) }
+    if knows(.screened) { code.emit(.xorBits, .xmm14, .register(.xmm14)) }
+    if node.opcode == .beginRange { forget(node.address.cursor) }
     if let result = node.result {
-      checked.removeAll { $0 == result.cell }
+      forget(result.cell)
       if let register = result.kind == .variable ? home(of: result) : result.register {
         load(register, memory(of: result))
       }

@@ -18,16 +18,15 @@ final class MachineCode {
 
   /// Nil when the system gives no executable pages.
   init?(_ program: TypedProgram, state: UnsafeMutablePointer<ExecutionState>) {
-    let translator: LoopTranslator = LoopTranslator(InstructionGraph(program), state: state)
-    let output: LoopTranslator.Output = translator.translate()
+    let output: LoopTranslator.Output = LoopTranslator.translate(InstructionGraph(program), state: state)
     guard let pages = ExecutablePages(output.bytes) else {
       output.data.deallocate()
-      for call in translator.calls { call.deallocate() }
+      for call in output.calls { call.deallocate() }
       return nil
     }
     self.pages = pages
     data = output.data
-    calls = translator.calls
+    calls = output.calls
     entries = output.entries
     for (entry, offset) in zip(entries, output.offsets) {
       entry.pointee.handler = unsafeBitCast(pages.start + offset, to: TypedInstruction.Handler.self)

@@ -58,6 +58,8 @@ final class TypedProgram {
   /// The fields of instructions that point to variables.
   private var variableReferences: [UnsafeMutablePointer<TypedInstruction.Words?>] = []
   private var inlined: [AnyObject] = []
+  /// The result of `interpretedCopy` by the address of the original.
+  private var copies: [Int: Int] = [:]
   /// The cells of the registers that own a string.
   private(set) var texts: [UnsafeMutablePointer<Cell>] = []
   /// The generator of the session as it was before the latest step that draws random numbers.
@@ -100,6 +102,18 @@ final class TypedProgram {
     let memory = UnsafeMutablePointer<Element>.allocate(capacity: count)
     allocations.append(UnsafeMutableRawPointer(memory))
     return memory
+  }
+
+  /// A copy of an instruction that begins a turn, through which the interpreter gets past the entry of machine code.
+  /// It outlives the code, which may be freed just before the copy runs.
+  /// - Precondition: the program has no machine code.
+  func interpretedCopy(of original: Address) -> Address {
+    let copy: Address = Address(bitPattern: copies[Int(bitPattern: original)] ?? 0) ?? allocate(2)
+    copies[Int(bitPattern: original)] = Int(bitPattern: copy)
+    copy.initialize(to: original.pointee)
+    (copy + 1).initialize(to: TypedInstruction(.jump))
+    copy[1].target = original + 1
+    return copy
   }
 
   /// A register that owns a STRING for as long as the program lives.
