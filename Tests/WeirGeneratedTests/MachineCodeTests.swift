@@ -52,6 +52,8 @@ import Testing
       // A rare path changes a checked variable, and a checked index.
       "v = 2.5 NULL; x = 1.0; s = take(0.0, 60); for (i in 0:60) { s[i] = x * 2; if (i % 7 == 6) x = v[i % 2] }",
       "v = 1..9; s = 0; for (i in 0:60) { k = i % 9; s += v[k]; if (i % 7 == 6) k += i / 9; v[k] = v[k] + 1 }",
+      // The address of the elements is in a register while they move, and while other registers are lost in a call.
+      "a = [1.0]; b = [2.0]; for (i in 0:3000) { a.append!(a[i] + b[i]); b.append!(exp(-b[i])); a[i] = b[i + 1] }",
       // A range changes its type, and `break` ends ranges and vectors.
       "s = 0; for (i in 0:40) { if (i % 3 == 0) n = 5l else n = 5; for (j in 0:n) { s = j * 999999999; t = s + 1 } }",
       "v = 1..9; s = 0; for (i in 0:40) { for (j in 0:9) { if (j > i % 9) break; for (x in v) { s += x; break } } }",

@@ -2,8 +2,8 @@ import WeirTables
 
 /// The typed instructions that a program has so far, as a control-flow graph whose operands have machine registers.
 ///
-/// A variable keeps its register in the whole loop, and the most used ones get one. A temporary has its register from
-/// its first write to its last read, which lie in one step (linear scan). All other operands stay in memory.
+/// A temporary has its register from its first write to its last read, which lie in one step (linear scan). The most
+/// used variables and pointers get the other registers, for the whole loop. All other operands stay in memory.
 final class InstructionGraph {
   typealias Address = TypedInstruction.Address
   typealias Register = X86Encoder.Register
@@ -18,6 +18,16 @@ final class InstructionGraph {
     var keepsTag: Bool = false
 
     var isFloating: Bool { RawCell(tag: tag, bits: 0).isFloating }
+  }
+
+  /// An address that the code would otherwise load for each use.
+  struct Pointer {
+    /// A cursor or the `ExecutionState`; with `tag`, the cell whose elements the pointer points to.
+    let address: UnsafeRawPointer
+    /// The tag of the elements, or `noFastPath`.
+    let tag: UInt64
+    var weight: Int
+    var register: Register?
   }
 
   /// A class, because each is passed around often.
@@ -70,6 +80,9 @@ final class InstructionGraph {
   private(set) var nodes: [Node] = []
   /// The variables that have a register.
   private(set) var homes: [Operand] = []
+  private(set) var pointers: [Pointer] = []
+  /// The registers that no temporary has.
+  private var spareRegisters: [Register] = variableRegisters + temporaryRegisters
   /// The variables that are read by more than moves, stores and tests for null.
   private(set) var operatorInputs: [TypedInstruction.Words] = []
   /// The index of each node by its address.
@@ -168,10 +181,13 @@ final class InstructionGraph {
       let fitting: [Int] = ends.indices.filter {
         ends[$0] <= index && Self.temporaryRegisters[$0].isFloating == result.isFloating
       }
-      // A result in the register of the right operand costs a copy, unless the operands may change places.
+      // The register of the left operand saves a copy. That of the right one costs one, unless the two may be swapped.
       let avoided: Register? = nodes[index].commutes ? nil : nodes[index].right?.register
-      let free: Int? = fitting.first { Self.temporaryRegisters[$0] != avoided } ?? fitting.first
+      let free: Int? =
+        fitting.first { Self.temporaryRegisters[$0] == nodes[index].left?.register }
+        ?? fitting.first { Self.temporaryRegisters[$0] != avoided } ?? fitting.first
       guard let lastRead = reads.last, let free else { continue }
+      spareRegisters.removeAll { $0 == Self.temporaryRegisters[free] }
       ends[free] = lastRead
       for other in index...lastRead {
         assign(Self.temporaryRegisters[free], to: result.cell, in: nodes[other])
@@ -185,6 +201,13 @@ final class InstructionGraph {
     var weights: [Int] = []
     for node in nodes where node.opcode != .checkTag {
       let weight: Int = 1 << (3 * min(program.graph.depths[Int(node.address.pointee.index)], 8))
+      let instruction: TypedInstruction = node.address.pointee
+      if node.beginsTurn {
+        count(instruction.left, tag: noFastPath, weight)
+        count(instruction.subject, tag: noFastPath, weight)
+      } else if [.load8, .load32, .load64, .loadFloat, .store8, .store32, .store64].contains(node.opcode) {
+        count(node.viewed?.cell, tag: instruction.tag, weight)
+      }
       for case let operand? in [node.result, node.left, node.right] {
         guard operand.kind == .variable, RawCell(tag: operand.tag, bits: 0).isPlain else { continue }
         if let known = variables.firstIndex(where: { $0.cell == operand.cell && $0.isFloating == operand.isFloating }) {
@@ -195,17 +218,34 @@ final class InstructionGraph {
         }
       }
     }
-    for register in Self.variableRegisters {
+    for register in spareRegisters {
       var best: Int?
       for index in variables.indices where variables[index].isFloating == register.isFloating {
         if weights[index] > best.map({ weights[$0] }) ?? 0 { best = index }
       }
-      guard let best else { continue }
+      var pointer: Int?
+      for index in pointers.indices where !register.isFloating && pointers[index].register == nil {
+        if pointers[index].weight > pointer.map({ pointers[$0].weight }) ?? best.map({ weights[$0] }) ?? 0 {
+          pointer = index
+        }
+      }
+      if let pointer { pointers[pointer].register = register }
+      guard pointer == nil, let best else { continue }
       var home: Operand = variables[best]
       home.register = register
       homes.append(home)
       for index in variables.indices where variables[index].cell == home.cell { weights[index] = 0 }
       for node in nodes { assign(register, to: home.cell, in: node) }
+    }
+  }
+
+  @inline(never)
+  private func count(_ address: UnsafeRawPointer?, tag: UInt64, _ weight: Int) {
+    guard let address else { return }
+    if let known = pointers.firstIndex(where: { $0.address == address && $0.tag == tag }) {
+      pointers[known].weight += weight
+    } else {
+      pointers.append(Pointer(address: address, tag: tag, weight: weight))
     }
   }
 

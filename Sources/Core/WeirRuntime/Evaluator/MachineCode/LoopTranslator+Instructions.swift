@@ -36,12 +36,13 @@ extension LoopTranslator {
 
   /// Does what `ExecutionState.countQuietTurn` does.
   private func emitCountingTurn(_ node: Node) {
-    let count: Location = pointee(state, offset: Int32(ExecutionState.turnCountOffset))
+    let base: Register = pointer(state, or: .r11)
+    let count: Location = .memory(base, Int32(ExecutionState.turnCountOffset))
     code.emit(.load32, .rax, count)
     code.emit(.increase, .register(.rax), 1)
     code.emit(.test32, .register(.rax), Int32(ExecutionState.turnsPerRest - 1))
     fail(node, if: .equal)
-    code.emit(.load, .rcx, .memory(.r11, Int32(ExecutionState.attentionOffset)))
+    code.emit(.load, .rcx, .memory(base, Int32(ExecutionState.attentionOffset)))
     code.emit(.compare8WithByte, .memory(.rcx, 0), 0)
     fail(node, if: .notEqual)
     code.emit(.store32, .rax, count)
@@ -52,7 +53,6 @@ extension LoopTranslator {
   }
 
   private func emitNext(_ node: Node) -> Bool {
-    func field(_ path: PartialKeyPath<LoopCursor>) -> Location { .memory(.rdx, Self.offset(of: path)) }
     let cursor: UnsafeMutablePointer<LoopCursor> = node.address.cursor
     let variable: Operand = node.result.unsafelyUnwrapped
     let isRange: Bool = node.opcode == .nextNumber
@@ -61,7 +61,8 @@ extension LoopTranslator {
       return false
     }
     let vector: TypedInstruction.Words = .init(mutating: cursor.pointer(to: \.vector).unsafelyUnwrapped)
-    code.emit(.load, .rdx, constant(address: cursor))
+    let base: Register = pointer(cursor, or: .rdx)
+    func field(_ path: PartialKeyPath<LoopCursor>) -> Location { .memory(base, Self.offset(of: path)) }
     code.emit(.compareWithByte, field(\.remaining), 0)
     code.emitJump(to: label(at: node.address + 1), if: .equal)
     let range: CheckedFact = CheckedFact(kind: .range, reach: .loop, cell: cursor, tag: variable.tag)
@@ -90,11 +91,11 @@ extension LoopTranslator {
 
   // MARK: Elements
 
-  /// Loads the address of the elements into `rdx`.
+  /// The location may depend on `rdx`.
   private func element(of cell: TypedInstruction.Words, tag: UInt64, at index: Register) -> (Location, width: Int) {
     let width: Int = ElementType(rawValue: UInt8(truncatingIfNeeded: tag)).unsafelyUnwrapped.storage.width
-    code.emit(.load, .rdx, view(of: cell, tag: tag, \.elements))
-    return (.element(.rdx, index: index, shift: UInt8(width.trailingZeroBitCount)), width)
+    let base: Register = pointer(cell, tag: tag, or: .rdx)
+    return (.element(base, index: index, shift: UInt8(width.trailingZeroBitCount)), width)
   }
 
   private func loadElement(_ target: Register, of cell: TypedInstruction.Words, tag: UInt64, at index: Register) {

@@ -240,6 +240,13 @@ final class LoopTranslator {
       guard let register = home.register, all || !Self.savedRegisters.contains(register) else { continue }
       load(register, memory(of: home))
     }
+    // A handler may have moved any elements.
+    for pointer in graph.pointers {
+      guard let register = pointer.register else { continue }
+      if all || pointer.tag != noFastPath || !Self.savedRegisters.contains(register) {
+        load(register, location(of: pointer.address, tag: pointer.tag))
+      }
+    }
     code.emit(.loadDouble, .xmm15, constant(Double.null.bitPattern))
   }
 
@@ -315,6 +322,21 @@ final class LoopTranslator {
   func pointee(_ address: UnsafeRawPointer, offset: Int32 = 0) -> Location {
     code.emit(.load, .r11, constant(address: address))
     return .memory(.r11, offset)
+  }
+
+  /// The register of an `InstructionGraph.Pointer`. One without a register is loaded into `scratch`.
+  @inline(never)
+  func pointer(_ address: UnsafeRawPointer, tag: UInt64 = noFastPath, or scratch: Register) -> Register {
+    if let register = graph.pointers.first(where: { $0.address == address && $0.tag == tag })?.register {
+      return register
+    }
+    load(scratch, location(of: address, tag: tag))
+    return scratch
+  }
+
+  private func location(of address: UnsafeRawPointer, tag: UInt64) -> Location {
+    let cell: TypedInstruction.Words = .init(mutating: address.assumingMemoryBound(to: RawCell.self))
+    return tag == noFastPath ? constant(address: address) : view(of: cell, tag: tag, \.elements)
   }
 
   /// A field of the view of a cell.
