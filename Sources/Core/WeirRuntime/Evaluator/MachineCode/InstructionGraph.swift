@@ -56,6 +56,8 @@ final class InstructionGraph {
     var isEmitted: Bool = false
     /// The facts that hold on all paths to the instruction so far; nil before the first path.
     var facts: [CheckedFact]?
+    /// Whether a path was found after its code was emitted. The next pass then begins with its `facts`.
+    var hasLatePath: Bool = false
 
     init(_ address: Address, first: Node?) {
       self.address = address

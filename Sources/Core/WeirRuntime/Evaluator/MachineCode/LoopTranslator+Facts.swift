@@ -26,14 +26,18 @@ struct CheckedFact: Equatable {
 }
 
 extension LoopTranslator {
-  /// Further facts are not kept, which bounds the time of a translation.
-  private static let factCountMax: Int = 64
+  /// A further fact replaces the oldest one, which bounds the time of a translation.
+  private static let factCountMax: Int = 32
 
   @inline(never)
   func knows(_ fact: CheckedFact) -> Bool { facts.contains(fact) }
 
   @inline(never)
-  func learn(_ fact: CheckedFact) { if facts.count < Self.factCountMax, !knows(fact) { facts.append(fact) } }
+  func learn(_ fact: CheckedFact) {
+    guard !knows(fact) else { return }
+    if facts.count == Self.factCountMax { facts.removeFirst() }
+    facts.append(fact)
+  }
 
   /// Drops the facts of a cell or cursor that changes; for nil, the fact `screened`.
   @inline(never)
@@ -56,6 +60,7 @@ extension LoopTranslator {
       return
     }
     let kept: [CheckedFact] = assumed.filter(knows)
+    if node.isEmitted { node.hasLatePath = true }
     if node.isEmitted, kept.count < assumed.count { isSound = false }
     node.facts = kept
   }

@@ -28,8 +28,8 @@ final class LoopTranslator {
 
   /// The words of the data that the code writes: the change of `MachineCodePolicy.credit`, and a copy of each register.
   private static let scratchWordCount: Int = 33
-  /// The last pass assumes no facts, so it is always sound.
-  private static let passCountMax: Int = 10
+  /// After so many passes, a node with a late path assumes no facts.
+  private static let hopefulPassCount: Int = 6
   private static let savedRegisters: [Register] = [.rbx, .r12, .r13, .r14, .r15]
 
   let graph: InstructionGraph
@@ -69,7 +69,7 @@ final class LoopTranslator {
       passCount += 1
       for node in graph.nodes {
         (node.label, node.exitLabel, node.isEmitted) = (-1, -1, false)
-        if passCount == passCountMax { node.facts = [] }
+        if !node.hasLatePath { node.facts = nil } else if passCount > hopefulPassCount { node.facts = [] }
       }
       let translator: LoopTranslator = LoopTranslator(graph, state: state)
       for entry in entries { translator.emitAll(from: entry) }
