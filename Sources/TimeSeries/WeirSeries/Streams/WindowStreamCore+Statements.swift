@@ -24,25 +24,26 @@ extension WindowStreamCore {
     var closingTick: Int64 = .min
     /// The last statement with one of its rows.
     var statement: Int = -1
-    /// The index of its last `Continuation`.
-    var continuation: Int = -1
+    /// Its last continuation since a statement that was a step of its own.
+    var continuation: Continuation?
   }
 
   /// A statement with a row for a partition whose last window is passed.
   private struct Continuation {
-    let tail: Int
     let statement: Int
     /// The previous statement with a row for the partition, and the closing tick since then.
     let previous: Int
     let closingTick: Int64
   }
 
-  /// A row that the conditions have left.
-  private struct Arrival {
-    let tail: Int
-    let statement: Int
-    /// The closing tick that it gives the last window; `Int64.min` if it does not extend that.
-    let closingTick: Int64
+  /// The rows that the conditions have left.
+  private struct Arrivals {
+    /// For each row the index of its `Tail`.
+    var tails: [Int32] = []
+    /// For each row the closing tick that it gives the last window; `Int64.min` if it does not extend that.
+    var closingTicks: [Int64] = []
+    /// For each statement the number of its rows.
+    var counts: [Int]
   }
 
   /// Divides the rows of several statements into few steps that have the same results.
@@ -54,9 +55,10 @@ extension WindowStreamCore {
     let limits: [Int64] = limits(of: rows, before: ends)
     var tails: [Tail] = []
     var isAlone: [Bool] = Array(repeating: false, count: ends.count)
-    let arrivals: [Arrival] = try arrivals(of: rows, ends, now: now, tails: &tails, isAlone: &isAlone)
+    let arrivals: Arrivals = try arrivals(of: rows, ends, now: now, tails: &tails, isAlone: &isAlone)
     var found: [Int] = []
-    var continuations: [Continuation] = []
+    // The indices of the tails that have a continuation.
+    var continued: [Int] = []
     // The first statement of the present step.
     var first: Int = 0
     func beginStep(at statement: Int) {
@@ -66,28 +68,31 @@ extension WindowStreamCore {
     var next: Int = 0
     for statement in 0...ends.count {
       if statement == ends.count || isAlone[statement] {
-        for (index, one) in continuations.enumerated() {
-          let tail: Tail = tails[one.tail]
-          guard tail.continuation == index, tail.closingTick >= limits[statement] else { continue }
+        var open: [Continuation] = []
+        for index in continued {
+          guard let last = tails[index].continuation.take() else { continue }
+          if tails[index].closingTick >= limits[statement] { open.append(last) }
+        }
+        for one in open.sorted(by: { $0.statement < $1.statement }) {
           // The present step will do if the window had all its rows before it, and was passed.
           if first <= one.previous || limits[first] <= one.closingTick { beginStep(at: one.statement) }
         }
-        continuations.removeAll(keepingCapacity: true)
+        continued.removeAll(keepingCapacity: true)
         beginStep(at: statement)
         guard statement < ends.count else { break }
         beginStep(at: statement + 1)
       }
-      while next < arrivals.count, arrivals[next].statement == statement {
-        let index: Int = arrivals[next].tail
+      for _ in 0..<arrivals.counts[statement] {
+        let index: Int = Int(arrivals.tails[next])
         let tail: Tail = tails[index]
         let isPassed: Bool = tail.closingTick != .min && tail.closingTick < limits[statement]
         if isPassed, !isAlone[statement], tail.statement != statement {
-          tails[index].continuation = continuations.count
-          continuations.append(
-            Continuation(tail: index, statement: statement, previous: tail.statement, closingTick: tail.closingTick))
+          if tail.continuation == nil { continued.append(index) }
+          tails[index].continuation = Continuation(
+            statement: statement, previous: tail.statement, closingTick: tail.closingTick)
         }
         tails[index].statement = statement
-        tails[index].closingTick = max(tail.closingTick, arrivals[next].closingTick)
+        tails[index].closingTick = max(tail.closingTick, arrivals.closingTicks[next])
         next += 1
       }
     }
@@ -115,12 +120,13 @@ extension WindowStreamCore {
   ///   - isAlone: is set for the statements with a row that does not follow all others of its partition.
   private func arrivals(
     of rows: SeriesSource.Rows, _ ends: [Int], now: Int64, tails: inout [Tail], isAlone: inout [Bool]
-  ) throws -> [Arrival] {
+  ) throws -> Arrivals {
     let tick: Int64 = clock.precision.ticks(ofNanoseconds: now)
     let kept: [Int]? = try indices(passing: rows, tick)
     var rows: SeriesSource.Rows = rows
     if let kept { try rows.keep(kept) }
-    guard rows.count > 0 else { return [] }
+    var arrivals: Arrivals = Arrivals(counts: Array(repeating: 0, count: ends.count))
+    guard rows.count > 0 else { return arrivals }
     let columns: WordColumns = try WordColumns(rows, query.encoder, Intake(now: tick), firstCopy: nil)
     defer { withExtendedLifetime(columns) {} }
     let program: PartitionProgram = query.program
@@ -139,8 +145,8 @@ extension WindowStreamCore {
       return tail(of: partition, in: sequences, allRowsExtend: states == nil, lead: lead)
     }
     let (times, lastEarlier) = (columns.times.pointer(Word.self), historyEnd ?? .min)
-    var arrivals: [Arrival] = []
-    arrivals.reserveCapacity(rows.count)
+    arrivals.tails = numbers
+    arrivals.closingTicks.reserveCapacity(rows.count)
     var statement: Int = 0
     for (index, table) in rows.tables.enumerated() {
       while ends[statement] <= kept?[index] ?? index { statement += 1 }
@@ -153,7 +159,8 @@ extension WindowStreamCore {
       }
       if time <= lastEarlier { isAlone[statement] = true }
       let extends: Bool = states.map { $0.words[index * $0.stride] != $0.null } ?? true
-      arrivals.append(Arrival(tail: number, statement: statement, closingTick: extends ? time - lead : .min))
+      arrivals.closingTicks.append(extends ? time - lead : .min)
+      arrivals.counts[statement] += 1
     }
     return arrivals
   }
