@@ -34,7 +34,8 @@ let hot: [SwiftSetting] = inRelease("-enforce-exclusivity=unchecked")
 #endif
 /// For code that runs once for a command or definition, or spends its time in the engine. Code that runs for each row
 /// or byte belongs into an optimised module, such as WeirCommandIO.
-let cold: [SwiftSetting] = inRelease("-Onone")
+/// The module becomes one object file. Otherwise each file would compile its own copy of the helpers that they share.
+let cold: [SwiftSetting] = inRelease("-Onone", "-Xfrontend", "-enable-single-module-llvm-emission")
 /// For cold modules that would have twice the machine code without optimisation.
 let compact: [SwiftSetting] = inRelease("-Osize")
 /// The C loops compile in seconds, so every build has the same ones.
