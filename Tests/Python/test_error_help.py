@@ -50,7 +50,8 @@ def test_help_follows_the_caret(tmp_path: Path, script: str, starts: list[str]) 
 def test_every_example_of_a_statement_runs(tmp_path: Path, table: str, setup: str) -> None:
     text = EXAMPLES.read_text().split(f'let {table}: String = """')[1].split('"""')[0]
     examples = re.findall(r"^ {6}(.+)", text, re.MULTILINE)
-    done = run(tmp_path, "-c", setup + ";\n".join(examples))
+    # The examples of `create stream` run after those of `insert`.
+    done = run(tmp_path, "-c", "// weir: ignore-file skipped-history\n" + setup + ";\n".join(examples))
     assert examples and (done.returncode, done.stderr) == (0, "")
 
 
