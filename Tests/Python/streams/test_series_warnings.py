@@ -37,6 +37,10 @@ MISTAKES = [
     ("kept-definition", "create stream if not exists s " + QUERY.replace("'a'", "'A'"), "`s`"),
     ("kept-definition", "create view if not exists u as select w from m", "the view `u`"),
     ("kept-definition", "create topic if not exists p as select w from m", "the topic `p`"),
+    ("kept-definition", "create view if not exists u as select v from e.m", "the view `u`"),
+    ("kept-definition", "create view if not exists u as select `V` from m", "the view `u`"),
+    ("kept-definition", "create view if not exists u as select v fromm", "the view `u`"),
+    ("kept-definition", "create database e; use e; create topic if not exists p as select v from e.m", "`p`"),
     ("kept-definition", STABLE.replace("v int", "v double"), "`v` is INT, not DOUBLE"),
     ("kept-definition", STABLE.replace("w varchar(8)", "w varchar(9)"), "`w` is VARCHAR(8), not VARCHAR(9)"),
     ("kept-definition", STABLE.replace("id float", "id float, k int"), "it has no tag `k`"),
@@ -85,6 +89,38 @@ def test_a_setting_makes_it_an_error_unless_a_comment_silences_it(tmp_path: Path
 
 def test_right_programs_stay_quiet(tmp_path: Path) -> None:
     done = run(tmp_path, MEANT, "allWarningsAsErrors=true")
+    assert (done.returncode, done.stderr) == (0, "")
+
+
+@pytest.mark.parametrize("suffix", [".dos", ".sql"])
+def test_the_spelling_of_a_definition_is_no_difference(tmp_path: Path, suffix: str) -> None:
+    forms = [
+        "create stream if not exists <s#> into <o#> as select _wstart, count(*) from <m> where v != 1 interval(1s)",
+        "create stream if not exists <t#> interval(1s) sliding(1s) from <a> into <q#> as select _twstart, count(*)"
+        " from %%trows",
+        "create view if not exists <u#> as select v from <m>",
+        "create topic if not exists p# as select v from <m>",
+        "create topic if not exists r# as stable <m>",
+    ]
+
+    def spellings(form: str) -> list[str]:
+        plain, qualified, quoted, both = (
+            re.sub(r"<(\w+)>", name, form) for name in [r"\1", r"d.\1", r"`\1`", r"`d`.`\1`"]
+        )
+        capitals = qualified.upper().replace("1S", "1s")
+        blanks = qualified.replace(" as ", " /* it's */\tas  // `why\n -- so\n ").replace(", ", ",")
+        return [f"use d; {text}" for text in [plain, qualified, quoted, both, capitals, blanks]] + [f"use e; {both}"]
+
+    # Each spelling is the stored one once.
+    statements = [
+        spellings(form.replace("#", str(first)))[index]
+        for form in forms
+        for first in range(7)
+        for index in [first, *range(7)]
+    ]
+    script = tmp_path / f"script{suffix}"
+    script.write_text(SETUP.split("insert")[0] + "create database e;\n" + ";\n".join(statements) + ";\n")
+    done = subprocess.run([BINARY, "--home", "home", script], cwd=tmp_path, capture_output=True, text=True, timeout=60)
     assert (done.returncode, done.stderr) == (0, "")
 
 

@@ -90,7 +90,7 @@ extension StatementRun {
 
   /// Warns if the statement of a stream, view or topic is not the stored one.
   func warnOfKeptDefinition(_ stored: JournalStatement, of kind: String, _ name: Identifier, text: String) throws {
-    guard !site.isRepeating, !text.isEmpty, Self.essence(of: text) != Self.essence(of: stored.text) else { return }
+    guard !site.isRepeating, !text.isEmpty, !isSame(text, as: stored, of: kind) else { return }
     try session.warn(
       .keptDefinition, at: name.span, "the \(kind) `\(name.text)` exists with another definition, which stays",
       hint: "drop the \(kind) to create it anew")
@@ -130,31 +130,60 @@ extension StatementRun {
     return nil
   }
 
-  /// A statement without blanks, comments and the words that say whether it may exist. Only strings keep capitals.
-  private static func essence(of text: String) -> [UInt8] {
-    var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
-    var kept: [UInt8] = []
-    while let byte = rest.first {
-      if rest.starts(with: "--".utf8) || rest.starts(with: "//".utf8) {
-        rest = rest.drop { $0 != UInt8(ascii: "\n") }
-      } else if rest.starts(with: "/*".utf8) {
-        while !rest.isEmpty, !rest.starts(with: "*/".utf8) { rest.removeFirst() }
-        rest = rest.dropFirst(2)
-      } else if byte == UInt8(ascii: "'") || byte == UInt8(ascii: "\"") {
-        rest.removeFirst()
-        kept.append(UInt8(ascii: "'"))
-        while let next = rest.popFirst(), next != byte {
-          kept.append(next == UInt8(ascii: "\\") ? rest.popFirst() ?? next : next)
-        }
-      } else {
-        rest.removeFirst()
-        let isCapital: Bool = byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z")
-        if byte > UInt8(ascii: " "), byte != UInt8(ascii: ";") { kept.append(isCapital ? byte + 32 : byte) }
-      }
+  /// Whether two statements on one object differ at most in their spelling.
+  private func isSame(_ text: String, as stored: JournalStatement, of kind: String) -> Bool {
+    let new = Self.body(of: text, kind, stored.reading, using: session.timeSeriesDatabase ?? "")
+    let old = Self.body(of: stored.text, kind, stored.reading, using: stored.database)
+    return new.words.elementsEqual(old.words) { (written: [String], kept: [String]) -> Bool in
+      written == kept || Self.isName(written, of: kept, in: old.database)
+        || Self.isName(kept, of: written, in: new.database)
     }
-    for words in ["ifnotexists", "orreplace"] {
-      guard let start = kept.indices.prefix(24).first(where: { kept[$0...].starts(with: words.utf8) }) else { continue }
-      kept.removeSubrange(start..<start + words.utf8.count)
+  }
+
+  private static func isName(_ qualified: [String], of name: [String], in database: String) -> Bool {
+    qualified.first == database && qualified.dropFirst().elementsEqual(name)
+  }
+
+  /// The words after the name of a stream, view or topic, and the database of the tables that they do not qualify.
+  private static func body(
+    of text: String, _ kind: String, _ reading: TextReading?, using database: String
+  ) -> (words: ArraySlice<[String]>, database: String) {
+    var rest: ArraySlice<[String]> = words(of: text, reading).drop { $0 != [kind] }.dropFirst()
+    if rest.starts(with: [["if"], ["not"], ["exists"]]) { rest = rest.dropFirst(3) }
+    let qualifier: String? = rest.popFirst()?.dropLast().last
+    // A view reads the tables of its own database.
+    return (rest, kind == "view" ? qualifier ?? database : database)
+  }
+
+  /// The tokens of a statement, with the parts of a qualified name together. Only quotes keep capitals.
+  private static func words(of text: String, _ reading: TextReading?) -> [[String]] {
+    let source: SourceText = SourceText(name: "", text: text, reading: reading)
+    var names: TimeSeriesNames = TimeSeriesNames()
+    names.isDatabaseInUse = true
+    var words: [[String]] = []
+    var followsDot: Bool = false
+    for token in tokenize(source, names) where token.kind != .semicolon && token.kind != .endOfText {
+      defer { followsDot = token.kind == .dot }
+      let written: String = String(decoding: source.bytes[Int(token.start)..<Int(token.end)], as: UTF8.self)
+      let word: String
+      switch token.kind {
+      case .dot: continue
+      case .word, .closedWord: word = written.filter { $0 != "`" }
+      case .singleQuoted, .doubleQuoted: word = "'" + unescaped(written.dropFirst().dropLast())
+      default: word = written.lowercased()
+      }
+      if followsDot, !words.isEmpty { words[words.count - 1].append(word) } else { words.append([word]) }
+    }
+    return words
+  }
+
+  /// A string without the backslashes that only one kind of quotes needs.
+  private static func unescaped(_ letters: Substring) -> String {
+    var rest: Substring = letters
+    var kept: String = ""
+    while let letter = rest.popFirst() {
+      if letter != "\\" || (rest.first != "'" && rest.first != "\"") { kept.append(letter) }
+      if letter == "\\", let next = rest.popFirst() { kept.append(next) }
     }
     return kept
   }
