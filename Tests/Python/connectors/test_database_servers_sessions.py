@@ -83,11 +83,11 @@ def count_of_own_client(server: DatabaseServer, statement: str) -> str:
     return run.stdout.splitlines()[-1]
 
 
-@pytest.mark.parametrize("options", ["", ";OPTION=67108864"])
+@pytest.mark.parametrize("options", ["", ";OPTION=67108864", ";AUTO_RECONNECT=1", ";OPTION=71303168"])
 def test_row_count_is_that_of_the_databases_own_client(mariadb: DatabaseServer, options: str) -> None:
     wrong = []
     with package.connect() as s:
-        for statement in COUNTED + (BATCHES if options else SINGLE):
+        for statement in COUNTED + (BATCHES if "OPTION" in options else SINGLE):
             expected = count_of_own_client(mariadb, statement)
             for function in ["execute", "query"]:
                 mariadb.sql(SETUP)
@@ -138,6 +138,46 @@ def test_handler_is_refused_and_the_connection_goes_on(mariadb: DatabaseServer, 
         odbc::query(c, "select 5 as v").v[0]"""
     refusal, value = printed(tmp_path, script)
     assert "cannot read the rows of `handler`" in refusal and value == "5"
+
+
+def lose(server: DatabaseServer) -> str:
+    """The statements that end the connection `c` in the server, and wait for that."""
+    return f"""id = string(odbc::query(c, "select connection_id() as id").id[0]); other = "{server.source}"
+        odbc::execute(other, "kill " + id)
+        do {{ }} while (odbc::query(other, "select 1 from information_schema.processlist where id = " + id).size() > 0)
+        """
+
+
+@pytest.mark.parametrize("place", ["string", "odbc.ini"])
+@pytest.mark.parametrize("option", ["AUTO_RECONNECT=1", "OPTION=4194304", "OPTION=71303168"])
+def test_the_driver_replaces_a_lost_connection(
+    mariadb: DatabaseServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, option: str, place: str
+) -> None:
+    mariadb.sql(SETUP)
+    source = f"{mariadb.source};{option}"
+    (tmp_path / "odbc.ini").write_text("[shop]\n" + source.replace(";", "\n") + "\n")
+    monkeypatch.setenv("ODBCINI", str(tmp_path / "odbc.ini"))
+    calls = [
+        'print(odbc::query(c, "select v from t").size())',
+        'print(odbc::query(c, "select row_count() as n").size())',
+        'odbc::execute(c, "select 1")',
+        "odbc::append(c, table([3] as v, [`c] as s), `t)",
+        f'odbc::execute(c, "{RAISE}")',
+        'print(odbc::query(c, "optimize table t").columns())',
+    ]
+    script = f'c = odbc::connect("{source if place == "string" else "DSN=shop"}")\n'
+    assert printed(tmp_path, script + "".join(f"{lose(mariadb)}{call};\n" for call in calls)) == ["2", "1", "4"]
+    assert mariadb.sql("select v from t order by v") == [["11"], ["12"], ["13"]]
+
+
+def test_a_new_connection_does_not_hide_a_lost_transaction(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    mariadb.sql(SETUP)
+    script = f"""c = odbc::connect("{mariadb.source};AUTO_RECONNECT=1")
+        odbc::execute(c, "begin"); odbc::execute(c, "{RAISE}"); {lose(mariadb)}
+        try {{ odbc::query(c, "select v from t") }} catch (e) {{ print(e[1]) }}
+        odbc::query(c, "select max(v) as v from t").v[0]"""
+    error, value = printed(tmp_path, script)
+    assert "SQLSTATE 08S01" in error and value == "2"
 
 
 # Each of these runs for ten minutes unless it is cancelled, and has changed a row by then.

@@ -79,6 +79,20 @@ final class ODBCLibrary: Sendable {
     endTransaction = try load("EndTran")
   }
 
+  /// A value in `odbc.ini`, which is empty if it is missing. Nil without the library that reads the file.
+  static func setting(_ key: String, of section: String) throws -> String? {
+    typealias Read = @convention(c) (Text, Text, Text, Output, Int32, Text) -> Int32
+    do {
+      guard let address = try DynamicLibrary("libodbcinst.so.2").symbol("SQLGetPrivateProfileString") else {
+        return nil
+      }
+      let read: Read = unsafeBitCast(address, to: Read.self)
+      return string { buffer, capacity, _ in _ = read(section, key, "", buffer, Int32(capacity), "odbc.ini") }
+    } catch let error as KernelError where error.cause == .missingLibrary {
+      return nil
+    }
+  }
+
   func allocate(_ kind: Kind, in parent: Handle) throws -> Handle {
     var handle: Handle = nil
     try check(allocateHandle(kind.rawValue, parent, &handle), kind == .statement ? .connection : .environment, parent)

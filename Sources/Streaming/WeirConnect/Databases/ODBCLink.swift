@@ -23,6 +23,8 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   private var takesBatches: Bool = true
   /// Whether both the server and the driver are those of MariaDB.
   private var isMariaDB: Bool = false
+  /// Whether MySQL's driver may replace a lost connection by itself.
+  private(set) var mayReconnect: Bool = false
   /// Whether the driver may have left the rows of the script's last statement unread.
   var mayHaveUnreadRows: Bool = false
   /// Whether that can happen to the running statement, if it shows no columns.
@@ -94,6 +96,9 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
         _ = try answer(to: "select set_config('client_encoding', 'UTF8', false) where \(isKnown)")
       }
     } else if product == .mysql {
+      // `SQL_DATA_SOURCE_NAME`
+      mayReconnect = try source.mayReconnect(
+        as: try ODBCLibrary.string { try check(library.information(handle, 2, $0, $1, $2)) })
       mysqlZone = try prepareMySQL(keepsEncoding: given.contains("charset") || given.contains("set names"))
       // The option may be in `odbc.ini`, and no call of ODBC reports it. A later question would change `row_count()`.
       takesBatches = try succeeds("do 0; do 0")

@@ -10,19 +10,43 @@ struct ODBCSource: Sendable {
   private let name: String?
 
   init(_ given: String) {
-    let entries: [(key: String, value: String)] = given.utf8.split(separator: UInt8(ascii: ";")).map { entry in
-      let key: Substring.UTF8View = entry.prefix { $0 != UInt8(ascii: "=") }
-      return (
-        String(decoding: key.filter { $0 != UInt8(ascii: " ") }, as: UTF8.self).uppercased(),
-        String(decoding: entry.dropFirst(key.count + 1), as: UTF8.self)
-      )
-    }
+    let entries: [(key: String, value: String)] = Self.entries(of: given)
     // Drivers differ in how they read braces and repeated keys.
     let isPlain: Bool =
       entries.allSatisfy { ["DSN", "UID", "PWD"].contains($0.key) } && entries.count { $0.key == "DSN" } == 1
       && given.utf8.count <= 250 && !given.utf8.contains { $0 < 0x20 || "{}".utf8.contains($0) }
     name = isPlain ? entries.first { $0.key == "DSN" }?.value : nil
     text = isPlain ? entries.map { "\($0.key)=\($0.value)" }.joined(separator: ";") : given
+  }
+
+  private static func entries(of text: String) -> [(key: String, value: String)] {
+    text.utf8.split(separator: UInt8(ascii: ";")).map { entry in
+      let key: Substring.UTF8View = entry.prefix { $0 != UInt8(ascii: "=") }
+      return (
+        String(decoding: key.filter { $0 != UInt8(ascii: " ") }, as: UTF8.self).uppercased(),
+        String(decoding: entry.dropFirst(key.count + 1), as: UTF8.self)
+      )
+    }
+  }
+
+  /// Whether the string or `odbc.ini` may give MySQL's driver the option `AUTO_RECONNECT`. No call of ODBC reports it.
+  /// - Parameter section: the name of the source in `odbc.ini`; empty for none.
+  func mayReconnect(as section: String) throws -> Bool {
+    var entries: [(key: String, value: String)] = Self.entries(of: text)
+    if !section.isEmpty {
+      for key in ["AUTO_RECONNECT", "OPTION", "OPTIONS"] {
+        guard let value = try ODBCLibrary.setting(key, of: section) else { return true }
+        entries.append((key, value))
+      }
+    }
+    return entries.contains { key, value in
+      let number: Int? = value.isEmpty ? 0 : Int(value)
+      switch key {
+      case "AUTO_RECONNECT": return number != 0
+      case "OPTION", "OPTIONS": return number.map { $0 & (1 << 22) != 0 } ?? true
+      default: return key == "FILEDSN"
+      }
+    }
   }
 
   /// - Throws: `.unsupported` in a simulation, and for a source that the session may not use.

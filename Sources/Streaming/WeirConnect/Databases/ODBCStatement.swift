@@ -42,9 +42,27 @@ final class ODBCStatement {
 
   func execute(_ sql: String) throws {
     isCompound = link.takesAsOneStatement(sql)
-    try check(library.executeText(handle, sql, Int32(ODBCLibrary.terminated)))
+    try send(sql)
     if link.wasInBlock { link.wasInBlock = try columnCount() > 0 }
     try noteUnreadRows()
+  }
+
+  /// MariaDB's driver 3.1 sends the two commands of a direct query together, and crashes or hangs if it reconnects
+  /// then. A preparation alone is safe, and keeps `row_count()` and the warnings, which a ping would not.
+  private func send(_ sql: String) throws {
+    let length: Int32 = Int32(ODBCLibrary.terminated)
+    if link.mayReconnect {
+      guard StatementWords(sql, .mysql).statements.count > 1 else {
+        try check(library.prepare(handle, sql, length))
+        try check(library.execute(handle))
+        return
+      }
+      // A later statement may need the table of an earlier one, so a batch cannot be prepared.
+      let probe: ODBCStatement = try ODBCStatement(link)
+      try probe.check(library.prepare(probe.handle, "select 1", length))
+      withExtendedLifetime(probe) {}
+    }
+    try check(library.executeText(handle, sql, length))
   }
 
   /// A result with a count of rows has no unread ones. For a count of 0, the probe gives the same `row_count()`.
