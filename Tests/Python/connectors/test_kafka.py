@@ -184,18 +184,21 @@ producers = loop(send, 1..70)"""
 
 
 def test_a_full_memory_makes_no_message_bad(cluster: Cluster, tmp_path: Path) -> None:
-    cluster.send("t", ["1", "1000", "2"])
+    cluster.send("t", ["4", "1000", "5"])
     script = f"""{WAIT}share table(1:0, [`n], [INT]) as x
 go
 def parse(m) {{ return table([size(cumsum(take(1.5, 1000000 * int(m))))] as n) }}
 {assigned(cluster)}held = array(ANY, 0)
+// This leaves room for the job's threads and for the waiting script, but not for the parser.
+room = rand(1.0, 3000000)
 try {{ for (i in 0:1000) held.append!(rand(1.0, 500000)) }} catch (e) {{}}
+room = NULL
 job = kafka::createSubJob(c, x, parse, "j")
 waitFor(def() -> kafka::getJobStat().lastErrMsg[0] like "%out of memory%")
 held = NULL
 {done(3)}print(x.n, kafka::getBadMessages().message)"""
     options = allowing(tmp_path, *cluster.ports, more="maxMemSize=0.25")
-    assert printed(tmp_path, script, *options) == ["[1000000,2000000]", '["1000"]']
+    assert printed(tmp_path, script, *options) == ["[4000000,5000000]", '["1000"]']
 
 
 def test_a_null_stands_for_an_omitted_argument(cluster: Cluster, tmp_path: Path) -> None:
