@@ -28,6 +28,7 @@ class Trigger:
     rule: object
     is_interval: bool = False
     is_sliding: bool = False
+    is_state: bool = False
     ignores_late: bool = False
     option: str = ""
 
@@ -38,8 +39,8 @@ TRIGGERS = {
     "interval(3s) sliding(1s)": Trigger(intervals(3000, 1000), is_interval=True),
     "sliding(2s)": Trigger(intervals(2000, 2000, shift=1), is_interval=True, is_sliding=True, ignores_late=True),
     "session(ts, 1s)": Trigger(sessions(1000)),
-    "state_window(s)": Trigger(states()),
-    "state_window(s) true_for(1s)": Trigger(states(least=1000)),
+    "state_window(s)": Trigger(states(), is_state=True),
+    "state_window(s) true_for(1s)": Trigger(states(least=1000), is_state=True),
     "event_window(start with v > 5 end with v < 5)": Trigger(events(lambda v: v > 5, lambda v: v < 5)),
     "event_window(start with v > 4)": Trigger(events(lambda v: v > 4, lambda v: v <= 4)),
     "count_window(3)": Trigger(counts(3, 3), ignores_late=True),
@@ -155,6 +156,8 @@ class Case:
             for partition in self.children.values():
                 if self.trigger.is_interval:
                     partition.close_early(needs_rows=False)
+                if self.trigger.is_state:
+                    partition.close_without_watermark()
         self.check("the rows")
         # Each window closes once, and history is not told.
         closings = sum(partition.closings for partition in self.children.values()) * (self.feed != "history")

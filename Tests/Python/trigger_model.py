@@ -157,10 +157,16 @@ class Partition:
             if not window.is_closed and scope == windows[-1][1] and (window.rows or not needs_rows):
                 self.emit("close", window)
 
-    def windows(self):
+    def close_without_watermark(self):
+        """Computes the open states that another one follows, as the end of the history does."""
+        for (window, _), (later, _) in zip(self.windows(), self.windows(END_OF_TIME), strict=True):
+            if later.is_closed and later.is_long_enough and not window.is_closed:
+                self.emit("close", window)
+
+    def windows(self, limit=None):
         """Pairs of a window and the number of its outer window."""
         rows = sorted(self.counted.values())
-        found = self.rule(rows, self.latest - self.options.watermark) if rows else []
+        found = self.rule(rows, limit or self.latest - self.options.watermark) if rows else []
         pairs = list(found) if self.is_nested else [(window, 0) for window in found]
         result, previous = [], {}
         for window, scope in pairs:
