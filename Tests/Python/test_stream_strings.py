@@ -43,5 +43,8 @@ def test_old_strings_leave_the_state(tmp_path, stream):
     assert run(home, "flush database d;\n".join([*rounds[3:], read])) == expected
     image = b"".join(path.read_bytes() for path in (home / "series").glob("journal*"))
     # Nested windows save no rows.
-    assert b"last4" in image or stream.startswith("window")
+    assert b"round4-2498" in image or b"last4" in image or stream.startswith("window")
     assert b"round0-1234" not in image
+    # The open window goes on with the updated string of its last row.
+    more = "use d; insert into c values (42600, 'last4') (50000, 'x');\n" + read
+    assert run(home, more) == run(tmp_path / "plain", more) != expected
