@@ -44,8 +44,8 @@ MISTAKES = [
      "[SYMBOL, DOUBLE, DOUBLE]), `sym)", METRIC),
     ("e = @" + SERIES.format("<sum(qty)>", "[`v]") + "; e.append!(late); e.append!(late)", LATE),
     ("e = @createSessionWindowEngine(`e, 9, <sum(qty)>, ticks, out([`v]), `time, , `sym); e.append!(late)", LATE),
-    ("e = @createAsofJoinEngine(`e, ticks, ticks, out([`v]), <ticks.qty>, `sym, `time); appendForJoin(e, true, late)",
-     LATE),
+    ("e = @createAsofJoinEngine(`e, ticks, ticks, out([`v]), <ticks.qty>, `sym, `time); appendForJoin(e, true, late)"
+     "; appendForJoin(e, false, late[0:1])", LATE),
     ("select * from u where @dropped(qty) > 0", RETURN),
     ("select @stored(qty) as s from u", RETURN),
     ("x = @partly([-1]); y = partly([-2])", RETURN),
