@@ -59,6 +59,6 @@ extension WindowExtent {
   /// The same windows with a result for every row, also when all values are null.
   package var fromFirstRow: WindowExtent { WindowExtent(kind: kind, firstRow: 0, least: 0, threads: threads) }
 
-  /// The same windows, with a result also for those without values.
+  /// An extent with these windows, in which a window without values has a result too.
   package var includingEmpty: WindowExtent { WindowExtent(kind: kind, firstRow: firstRow, least: 0, threads: threads) }
 }

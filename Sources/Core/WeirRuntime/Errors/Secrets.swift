@@ -9,7 +9,7 @@ package enum Secrets {
   /// The secrets that plug-ins have declared.
   private struct Declared {
     var qualifiedFunctions: Set<String> = []
-    /// The same functions without their modules. A script's own function of such a name counts too: a text does not
+    /// Function names without their modules. A script's own function of such a name counts too: a text does not
     /// show whether its session has run `use`.
     var functions: Set<[UInt8]> = []
     var keys: Set<[UInt8]> = []
