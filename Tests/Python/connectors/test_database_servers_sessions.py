@@ -170,14 +170,35 @@ def test_the_driver_replaces_a_lost_connection(
     assert mariadb.sql("select v from t order by v") == [["11"], ["12"], ["13"]]
 
 
-def test_a_new_connection_does_not_hide_a_lost_transaction(mariadb: DatabaseServer, tmp_path: Path) -> None:
+@pytest.mark.parametrize("call", ['odbc::query(c, "select v from t")', "odbc::append(c, table([3] as v), `t)"])
+def test_a_new_connection_does_not_hide_a_lost_transaction(mariadb: DatabaseServer, tmp_path: Path, call: str) -> None:
     mariadb.sql(SETUP)
     script = f"""c = odbc::connect("{mariadb.source};AUTO_RECONNECT=1")
         odbc::execute(c, "begin"); odbc::execute(c, "{RAISE}"); {lose(mariadb)}
-        try {{ odbc::query(c, "select v from t") }} catch (e) {{ print(e[1]) }}
+        try {{ {call} }} catch (e) {{ print(e[1]) }}
         odbc::query(c, "select max(v) as v from t").v[0]"""
     error, value = printed(tmp_path, script)
     assert "SQLSTATE 08S01" in error and value == "2"
+
+
+def test_a_new_connection_is_prepared_like_the_first(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    mariadb.sql(SETUP)
+    script = f"""c = odbc::connect("{mariadb.source};AUTO_RECONNECT=1"); {lose(mariadb)}
+        print(odbc::query(c, "select char_length('价格') as n").n[0])
+        odbc::query(c, "select sql_calc_found_rows v from t limit 1")
+        print(odbc::query(c, "select found_rows() as n").n[0])
+        odbc::execute(c, "delete from t where v = 1 or sleep(600) >= 0")"""
+    command = [BINARY, "--home", "home", "-c", script]
+    with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            eventually(lambda: mariadb.sql(SLEEPING["mariadb"]) == [["1"]])
+            process.send_signal(signal.SIGINT)
+            lines = process.communicate(timeout=60)[0].splitlines()
+        finally:
+            process.kill()
+    eventually(lambda: mariadb.sql(SLEEPING["mariadb"]) == [["0"]])
+    assert (lines[0], lines[-1]) == ("2", "2")
+    assert mariadb.sql("select v from t order by v for update") == [["1"], ["2"]]
 
 
 # Each of these runs for ten minutes unless it is cancelled, and has changed a row by then.

@@ -3,7 +3,7 @@ import WeirHost
 
 /// A connection of unixODBC.
 final class ODBCLink: DatabaseLink, @unchecked Sendable {
-  // Unchecked: `ForeignConnection` orders the calls, and `product` and `thread` are constant after `open`.
+  // Unchecked: `ForeignConnection` orders the calls, and `product` is constant after `open`.
   let library: ODBCLibrary
   let source: ODBCSource
   /// The database as its driver names it.
@@ -34,7 +34,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   /// The error of all statements after such rows. The driver would take them for the replies.
   private var lastingError: KernelError?
   private var mysqlZone: ForeignZone = .unknown
-  private var thread: MySQLThread?
+  private let thread: Mutex<MySQLThread?> = Mutex(nil)
   /// The handles of the allocated statements. The last one is the running one.
   let statements: Mutex<[Int]> = Mutex([])
   let uncommitted: UncommittedRows = UncommittedRows()
@@ -78,7 +78,6 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     var extensions: UInt32 = 0
     try check(library.information(handle, 81, &extensions, 4, nil))
     rereadsBoundColumns = extensions & 8 != 0
-    let given: String = source.text.lowercased()
     if product == .sqlite {
       // Without this option, the driver would hold a whole result in memory.
       try check(library.disconnect(handle))
@@ -91,6 +90,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
       // `SQL_DATA_SOURCE_READ_ONLY`
       isReadOnly = try ODBCLibrary.string { try check(library.information(handle, 25, $0, $1, $2)) } == "Y"
       // The driver takes the encoding from the locale. A database in SQL_ASCII has bytes of an unknown encoding.
+      let given: String = source.text.lowercased()
       if !given.contains("client_encoding"), SystemProcess.environment("PGCLIENTENCODING") == nil {
         let isKnown: String = "current_setting('server_encoding') <> 'SQL_ASCII'"
         _ = try answer(to: "select set_config('client_encoding', 'UTF8', false) where \(isKnown)")
@@ -99,11 +99,25 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
       // `SQL_DATA_SOURCE_NAME`
       mayReconnect = try source.mayReconnect(
         as: try ODBCLibrary.string { try check(library.information(handle, 2, $0, $1, $2)) })
-      mysqlZone = try prepareMySQL(keepsEncoding: given.contains("charset") || given.contains("set names"))
-      // The option may be in `odbc.ini`, and no call of ODBC reports it. A later question would change `row_count()`.
-      takesBatches = try succeeds("do 0; do 0")
-      thread = try MySQLThread(of: self)
+      try prepareMySQLSession()
     }
+  }
+
+  private func prepareMySQLSession() throws {
+    let given: String = source.text.lowercased()
+    if mayReconnect { try run("set @weir_session = 1") }
+    mysqlZone = try prepareMySQL(keepsEncoding: given.contains("charset") || given.contains("set names"))
+    // The option may be in `odbc.ini`, and no call of ODBC reports it. A later question would change `row_count()`.
+    takesBatches = try succeeds("do 0; do 0")
+    let current: MySQLThread? = try MySQLThread(of: self)
+    thread.withLock { $0 = current }
+  }
+
+  /// Lets the driver replace a lost connection, and prepares the new session.
+  /// - Throws: if a transaction was lost with it. The driver reports that only to the first statement.
+  private func renewLostSession() throws {
+    guard mayReconnect, try strings(of: "select @weir_session is null") == [["1"]] else { return }
+    try prepareMySQLSession()
   }
 
   func currentZone() throws -> ForeignZone {
@@ -176,7 +190,10 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
         .unsupported, "ODBC cannot carry the rows of `copy`", hint: "use `odbc::query` or `odbc::append` instead")
     }
     guard product == .mysql else { return try send(sql) }
-    if !words.readsRowCount { try checkUncommitted() }
+    if !words.readsRowCount, !words.readsFoundRows {
+      try renewLostSession()
+      try checkUncommitted()
+    }
     // This statement sets the count to -1, as any other with rows, and keeps the warnings.
     if exchange(&wasInBlock, with: false), words.readsRowCount { try run("show warnings") }
     guard !words.leavesNoRows else { return try send(sql) }
@@ -236,6 +253,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
 
   /// Whether the script has begun a transaction. ODBC has no call for that, so other databases count as having none.
   func isInTransaction() throws -> Bool {
+    try renewLostSession()
     guard mayBeInTransaction else { return false }
     switch product {
     case .postgresql: mayBeInTransaction = try !answer(to: "select 1 where now() <> statement_timestamp()").isEmpty
@@ -325,7 +343,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   }
 
   func cancel() throws -> Bool {
-    if let thread {
+    if let thread = thread.withLock({ $0 }) {
       try thread.kill(through: try ODBCLink(source, dialect: nil))
       return false
     }
