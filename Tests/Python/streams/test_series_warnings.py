@@ -41,6 +41,8 @@ MISTAKES = [
     ("kept-definition", "create view if not exists u as select `V` from m", "the view `u`"),
     ("kept-definition", "create view if not exists u as select v fromm", "the view `u`"),
     ("kept-definition", "create database e; use e; create topic if not exists p as select v from e.m", "`p`"),
+    ("kept-definition", "create database e; use e; create topic if not exists p as select v from m", "`p`"),
+    ("kept-definition", "create database e; use e; create stream if not exists s " + QUERY, "`s`"),
     ("kept-definition", STABLE.replace("v int", "v double"), "`v` is INT, not DOUBLE"),
     ("kept-definition", STABLE.replace("w varchar(8)", "w varchar(9)"), "`w` is VARCHAR(8), not VARCHAR(9)"),
     ("kept-definition", STABLE.replace("id float", "id float, k int"), "it has no tag `k`"),
@@ -122,6 +124,14 @@ def test_the_spelling_of_a_definition_is_no_difference(tmp_path: Path, suffix: s
     script.write_text(SETUP.split("insert")[0] + "create database e;\n" + ";\n".join(statements) + ";\n")
     done = subprocess.run([BINARY, "--home", "home", script], cwd=tmp_path, capture_output=True, text=True, timeout=60)
     assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_the_quotes_of_a_string_are_no_difference(tmp_path: Path) -> None:
+    strings = ["'it''s'", '"it\'s"', r"'it\'s'", "'its'"]
+    topics = [f"create topic if not exists quoted as select v from m where w = {string};\n" for string in strings]
+    assert run(tmp_path, "".join(topics[:3])).stderr == ""
+    (tmp_path / "other").mkdir()
+    assert "[kept-definition]" in run(tmp_path / "other", topics[0] + topics[3]).stderr
 
 
 def test_a_writer_that_repeats_its_tags_gets_few_warnings(tmp_path: Path) -> None:

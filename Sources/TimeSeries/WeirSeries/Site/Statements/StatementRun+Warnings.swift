@@ -144,7 +144,9 @@ extension StatementRun {
     qualified.first == database && qualified.dropFirst().elementsEqual(name)
   }
 
-  /// The words after the name of a stream, view or topic, and the database of the tables that they do not qualify.
+  private static let tableKeywords: [[String]] = [["from"], ["join"], ["into"], ["stable"]]
+
+  /// The words after the name of a stream, view or topic, with qualified tables, and the database that is in use there.
   private static func body(
     of text: String, _ kind: String, _ reading: TextReading?, using database: String
   ) -> (words: ArraySlice<[String]>, database: String) {
@@ -152,7 +154,11 @@ extension StatementRun {
     if rest.starts(with: [["if"], ["not"], ["exists"]]) { rest = rest.dropFirst(3) }
     let qualifier: String? = rest.popFirst()?.dropLast().last
     // A view reads the tables of its own database.
-    return (rest, kind == "view" ? qualifier ?? database : database)
+    let own: String = kind == "view" ? qualifier ?? database : database
+    for index in rest.indices.dropFirst() where tableKeywords.contains(rest[index - 1]) && rest[index].count == 1 {
+      if rest[index][0].first.map({ $0.isLetter || $0 == "_" }) == true { rest[index].insert(own, at: 0) }
+    }
+    return (rest, own)
   }
 
   /// The tokens of a statement, with the parts of a qualified name together. Only quotes keep capitals.
@@ -169,7 +175,7 @@ extension StatementRun {
       switch token.kind {
       case .dot: continue
       case .word, .closedWord: word = written.filter { $0 != "`" }
-      case .singleQuoted, .doubleQuoted: word = "'" + unescaped(written.dropFirst().dropLast())
+      case .singleQuoted, .doubleQuoted: word = "'" + unescaped(written)
       default: word = written.lowercased()
       }
       if followsDot, !words.isEmpty { words[words.count - 1].append(word) } else { words.append([word]) }
@@ -177,13 +183,14 @@ extension StatementRun {
     return words
   }
 
-  /// A string without the backslashes that only one kind of quotes needs.
-  private static func unescaped(_ letters: Substring) -> String {
-    var rest: Substring = letters
+  /// A string without its quotes, and without the escapes that only one kind of quotes needs.
+  private static func unescaped(_ quoted: String) -> String {
+    var rest: Substring = quoted.dropFirst().dropLast()
     var kept: String = ""
     while let letter = rest.popFirst() {
       if letter != "\\" || (rest.first != "'" && rest.first != "\"") { kept.append(letter) }
       if letter == "\\", let next = rest.popFirst() { kept.append(next) }
+      if letter == quoted.first, rest.first == letter { rest.removeFirst() }
     }
     return kept
   }
