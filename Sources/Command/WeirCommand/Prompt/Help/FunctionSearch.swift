@@ -82,6 +82,6 @@ package struct FunctionSearch {
     ["ohlc", "ohlcv", "candlestick", "candle", "kline", "k线"], ["chart", "plot", "图表", "画图"], ["failover", "高可用"],
     ["stream", "streaming", "流"], ["subscribe", "subscription", "订阅"], ["engine", "引擎"], ["cluster", "集群"],
     ["test", "测试"], ["per", "each", "every"], ["last", "latest", "newest"], ["store", "save", "keep", "persist"],
-    ["nearest", "closest"], ["stop", "cancel", "end"],
+    ["nearest", "closest"], ["stop", "cancel", "end"], ["dataframe", "frame"],
   ]
 }
