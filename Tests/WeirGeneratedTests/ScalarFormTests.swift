@@ -61,7 +61,7 @@ import WeirTables
     #expect(compiledCount > 100)
     let root: URL = URL(fileURLWithPath: #filePath).appendingPathComponent("../../..").standardized
     let article: String = try String(
-      contentsOf: root.appendingPathComponent("Sources/Core/WeirRuntime/WeirRuntime.docc/Evaluation.md"),
+      contentsOf: root.appendingPathComponent("docs/reference/language.md"),
       encoding: .utf8)
     let list: String = try #require(
       article.components(separatedBy: "\n\n").first { $0.hasPrefix("These row-wise built-ins") })
