@@ -33,7 +33,10 @@ package enum RowJSON {
   /// - Returns: nil if the digits were edited.
   package static func value(ofDigits text: String) -> EmbeddedValue? {
     let digits: [Int] = text.compactMap(\.hexDigitValue)
-    let bytes: [UInt8] = stride(from: 1, to: digits.count, by: 2).map { UInt8(digits[$0 - 1] * 16 + digits[$0]) }
+    let bytes: [UInt8] = stride(from: 1, to: digits.count, by: 2).map { (low: Int) -> UInt8 in
+      let high: Int = digits[low - 1] * 16
+      return UInt8(high + digits[low])
+    }
     guard bytes.count > SavedValue.headerBytes else { return nil }
     let header: [UInt8] = Array(bytes[..<SavedValue.headerBytes])
     return try? EmbeddedValue(SavedValue.decode(header: header, body: Array(bytes[header.count...]), in: "row", at: 0))

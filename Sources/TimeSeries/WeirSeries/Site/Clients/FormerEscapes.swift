@@ -30,7 +30,12 @@ struct FormerEscapes {
     older.pairsBackslashes = false
     // The caller reads an invalid line again, and reports its error.
     let (present, former) = (try? reading(scanner), try? reading(older))
-    let names: [[UInt8]] = [present, former].flatMap { [$0.map { Array($0.key) } ?? []] + ($0?.fields ?? []) + [[]] }
+    var names: [[UInt8]] = []
+    for reading in [present, former] {
+      names.append(reading.map { Array($0.key) } ?? [])
+      names += reading?.fields ?? []
+      names.append([])
+    }
     if decided[names] == nil {
       let (new, old) = (present.flatMap { try? scanner.series($0.key) }, former.flatMap { try? older.series($0.key) })
       let fields: [[UInt8]] = (former?.fields ?? []).filter { present?.fields.contains($0) != true }
