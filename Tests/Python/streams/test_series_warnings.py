@@ -102,6 +102,7 @@ def test_the_spelling_of_a_definition_is_no_difference(tmp_path: Path, suffix: s
         " from %%trows",
         "create view if not exists <u#> as select v from <m>",
         "create topic if not exists p# as select v from <m>",
+        "create view if not exists <x#> as select substring(w from v) from (select * from <m>)",
         "create topic if not exists r# as stable <m>",
     ]
 

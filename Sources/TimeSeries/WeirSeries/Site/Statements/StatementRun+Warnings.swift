@@ -155,8 +155,15 @@ extension StatementRun {
     let qualifier: String? = rest.popFirst()?.dropLast().last
     // A view reads the tables of its own database.
     let own: String = kind == "view" ? qualifier ?? database : database
-    for index in rest.indices.dropFirst() where tableKeywords.contains(rest[index - 1]) && rest[index].count == 1 {
-      if rest[index][0].first.map({ $0.isLetter || $0 == "_" }) == true { rest[index].insert(own, at: 0) }
+    // For each open parenthesis, whether it has a query. In the others, `from` belongs to a function such as `trim`.
+    var hasQuery: [Bool] = []
+    for index in rest.indices.dropLast() {
+      if rest[index] == ["("] { hasQuery.append(rest[index + 1] == ["select"]) }
+      if rest[index] == [")"] { _ = hasQuery.popLast() }
+      guard hasQuery.last != false, tableKeywords.contains(rest[index]), rest[index + 1].count == 1,
+        let first = rest[index + 1][0].first, first.isLetter || first.isNumber || first == "_"
+      else { continue }
+      rest[index + 1].insert(own, at: 0)
     }
     return (rest, own)
   }
