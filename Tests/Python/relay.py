@@ -18,7 +18,9 @@ class Relay:
         self.arm(None)
         threading.Thread(target=self.accept, daemon=True).start()
 
-    def arm(self, offset, stalls=False):
+    def arm(self, offset, stalls=False, request=None):
+        """With `request`, the fault hits the first request that contains these bytes, and the server never gets it."""
+        self.request = request
         self.offset, self.stalls, self.passed, self.connections = offset, stalls, 0, 0
         self.hit = threading.Event()
 
@@ -40,10 +42,13 @@ class Relay:
         with client, socket.create_connection((HOST, self.server_port)) as server:
             for end in (client, server):
                 end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            requests = threading.Thread(target=self.pump, args=(client, server, len), daemon=True)
+            requests = threading.Thread(target=self.pump, args=(client, server, self.allowed_request), daemon=True)
             requests.start()
             self.pump(server, client, self.allowed)
             requests.join()
+
+    def allowed_request(self, data):
+        return 0 if self.request and self.request in data and not self.hit.is_set() else len(data)
 
     def allowed(self, data):
         with self.lock:

@@ -13,6 +13,7 @@ import weir as package
 from conftest import BINARY
 from database_servers import DatabaseServer, MariaDB, PostgreSQL
 from peers import eventually, printed, weir
+from relay import Relay
 
 pytestmark = pytest.mark.skipif("WEIR_DATABASE_SERVERS" not in os.environ, reason="a part of .ci/slow")
 RAISE = "update t set v = v + 10"
@@ -181,24 +182,77 @@ def test_a_new_connection_does_not_hide_a_lost_transaction(mariadb: DatabaseServ
     assert "SQLSTATE 08S01" in error and value == "2"
 
 
-def test_a_new_connection_is_prepared_like_the_first(mariadb: DatabaseServer, tmp_path: Path) -> None:
+def test_a_statement_on_a_new_connection_is_cancelled(mariadb: DatabaseServer, tmp_path: Path) -> None:
     mariadb.sql(SETUP)
     script = f"""c = odbc::connect("{mariadb.source};AUTO_RECONNECT=1"); {lose(mariadb)}
-        print(odbc::query(c, "select char_length('价格') as n").n[0])
-        odbc::query(c, "select sql_calc_found_rows v from t limit 1")
-        print(odbc::query(c, "select found_rows() as n").n[0])
-        odbc::execute(c, "delete from t where v = 1 or sleep(600) >= 0")"""
+        odbc::execute(c, "delete from t where v = 1 or sleep(600) >= row_count()")"""
     command = [BINARY, "--home", "home", "-c", script]
-    with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as process:
+    with subprocess.Popen(command, cwd=tmp_path) as process:
         try:
             eventually(lambda: mariadb.sql(SLEEPING["mariadb"]) == [["1"]])
             process.send_signal(signal.SIGINT)
-            lines = process.communicate(timeout=60)[0].splitlines()
+            assert process.wait(60) in (130, -signal.SIGINT)
         finally:
             process.kill()
     eventually(lambda: mariadb.sql(SLEEPING["mariadb"]) == [["0"]])
-    assert (lines[0], lines[-1]) == ("2", "2")
     assert mariadb.sql("select v from t order by v for update") == [["1"], ["2"]]
+
+
+@pytest.mark.parametrize(
+    ("start", "question"),
+    [("do 0 + 0", "show warnings"), ("begin", "show warnings"), ("begin", "savepoint weir_probe")],
+)
+def test_a_loss_during_a_question_fails_the_append(
+    mariadb: DatabaseServer, tmp_path: Path, start: str, question: str
+) -> None:
+    mariadb.sql(SETUP)
+    with Relay(mariadb.port) as relay:
+        relay.arm(None, request=question.encode())
+        source = mariadb.source.replace(str(mariadb.port), str(relay.port))
+        # The rows need two different statements, and the question about warnings lies between them.
+        script = f"""c = odbc::connect("{source};AUTO_RECONNECT=1"); odbc::execute(c, "{start}")
+            odbc::execute(c, "delete from t where v = 0"); odbc::append(c, table(1..1500 as v), `t)"""
+        done = weir(tmp_path, script)
+        assert relay.hit.is_set()
+    assert (done.returncode, mariadb.sql("select count(*) from t")) == (1, [["2"]]), done.stderr
+
+
+@pytest.mark.parametrize("options", ["", ";AUTO_RECONNECT=1"])
+def test_a_session_in_another_encoding_gets_utf8(tmp_path: Path, options: str) -> None:
+    question = """print(odbc::query(c, "select char_length('价格') as n").n[0])\n"""
+    with MariaDB("--character-set-server=latin1 --skip-character-set-client-handshake") as server:
+        again = lose(server) + question if options else ""
+        lines = printed(tmp_path, f'c = odbc::connect("{server.source}{options}"); {question}{again}')
+    assert lines == ["2"] * (2 if options else 1)
+
+
+def test_a_lost_autocommit_fails_one_statement(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    mariadb.sql(SETUP)
+    script = f"""c = odbc::connect("{mariadb.source};AUTO_RECONNECT=1")
+        odbc::execute(c, "set autocommit = 0"); {lose(mariadb)}
+        try {{ odbc::execute(c, "delete from t") }} catch (e) {{ print(e[1]) }}
+        odbc::query(c, "select v from t").size()"""
+    error, count = printed(tmp_path, script)
+    assert "`autocommit`" in error and count == "2"
+
+
+def test_an_outage_is_no_lasting_error(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    mariadb.sql(SETUP + "create user guest; grant all on test.* to guest;")
+    lock = f'odbc::execute("{mariadb.source}", "alter user guest account %s")'
+    script = f"""c = odbc::connect("{mariadb.source.replace("root", "guest")};AUTO_RECONNECT=1")
+        odbc::execute(c, "do 1 + 1"); {lock % "lock"}; odbc::execute("{mariadb.source}", "kill user guest")
+        try {{ do {{ odbc::execute(c, "do 1 + 1") }} while (true) }} catch (e) {{ print("failed") }}
+        {lock % "unlock"}; odbc::query(c, "select v from t").size()"""
+    assert printed(tmp_path, script) == ["failed", "2"]
+
+
+def test_the_probe_for_a_new_session_keeps_the_counts(mariadb: DatabaseServer, tmp_path: Path) -> None:
+    mariadb.sql(SETUP + "create procedure last_count() select row_count() as n//")
+    script = f"""c = odbc::connect("{mariadb.source};AUTO_RECONNECT=1")
+        odbc::execute(c, "select sql_calc_found_rows v from t limit 1"); odbc::execute(c, "set @a = 1")
+        print(odbc::query(c, "select found_rows() as n").n[0])
+        odbc::execute(c, "{RAISE}"); print(odbc::query(c, "call last_count()").n[0])"""
+    assert printed(tmp_path, script) == ["2", "2"]
 
 
 # Each of these runs for ten minutes unless it is cancelled, and has changed a row by then.

@@ -41,7 +41,11 @@ extension DatabaseLink {
   func prepareMySQL(keepsEncoding: Bool) throws -> ForeignZone {
     let question: String = "select @@time_zone, @@system_time_zone, @@character_set_client"
     guard let row = try answer(to: question).first, row.count == 3 else { return .unknown }
-    if !keepsEncoding, !row[2].hasPrefix("utf8") { _ = try strings(of: "set names utf8mb4") }
+    if !keepsEncoding, !row[2].hasPrefix("utf8") {
+      // MariaDB's ODBC driver refuses `set names`.
+      _ = try strings(
+        of: "set character_set_client = utf8mb4, character_set_connection = utf8mb4, character_set_results = utf8mb4")
+    }
     // The system's zone has only an abbreviation, and GMT may be London in winter.
     if row[0] == "SYSTEM" { return row[1] == "UTC" ? .utc : .unknown }
     guard let sign = row[0].first, "+-".contains(sign) else { return ForeignZone(row[0]) }

@@ -65,6 +65,7 @@ final class ODBCAppend: @unchecked Sendable {
   }
 
   func openTable(creates: Bool) throws {
+    try link.renewLostSession()
     try link.checkUncommitted()
     isInTransaction = try link.isInTransaction()
     do { try describeTable() } catch  where creates {

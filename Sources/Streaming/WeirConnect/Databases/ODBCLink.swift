@@ -33,6 +33,12 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   var wasInBlock: Bool = false
   /// The error of all statements after such rows. The driver would take them for the replies.
   private var lastingError: KernelError?
+  /// The report of a lost connection, which a driver that reconnects gives only once. The rest of the script's call
+  /// fails with it, instead of going on in a new session.
+  var loss: KernelError?
+  /// The type of `@weir_session` in a session that Weir has prepared. In a new one, that variable has another type.
+  private var markType: Int16 = 0
+  private var hasSetAutocommit: Bool = false
   private var mysqlZone: ForeignZone = .unknown
   private let thread: Mutex<MySQLThread?> = Mutex(nil)
   /// The handles of the allocated statements. The last one is the running one.
@@ -105,19 +111,27 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
 
   private func prepareMySQLSession() throws {
     let given: String = source.text.lowercased()
-    if mayReconnect { try run("set @weir_session = 1") }
     mysqlZone = try prepareMySQL(keepsEncoding: given.contains("charset") || given.contains("set names"))
     // The option may be in `odbc.ini`, and no call of ODBC reports it. A later question would change `row_count()`.
     takesBatches = try succeeds("do 0; do 0")
     let current: MySQLThread? = try MySQLThread(of: self)
     thread.withLock { $0 = current }
+    guard mayReconnect else { return }
+    try run("set @weir_session = 1")
+    markType = try currentMarkType()
   }
 
-  /// Lets the driver replace a lost connection, and prepares the new session.
-  /// - Throws: if a transaction was lost with it. The driver reports that only to the first statement.
-  private func renewLostSession() throws {
-    guard mayReconnect, try strings(of: "select @weir_session is null") == [["1"]] else { return }
+  /// A query that is only prepared keeps `row_count()`, `found_rows()` and the warnings.
+  private func currentMarkType() throws -> Int16 { try ODBCStatement(self).firstType(of: "select @weir_session") }
+
+  /// Begins a call of the script: lets the driver replace a lost connection, and prepares the new session.
+  /// - Throws: once, if a transaction or the script's `autocommit` was lost with the connection.
+  func renewLostSession() throws {
+    loss = nil
+    guard mayReconnect, try currentMarkType() != markType else { return }
     try prepareMySQLSession()
+    guard exchange(&hasSetAutocommit, with: false) else { return }
+    throw KernelError(.io, "the connection was lost, and the new one has the default `autocommit`; set it again")
   }
 
   func currentZone() throws -> ForeignZone {
@@ -190,10 +204,8 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
         .unsupported, "ODBC cannot carry the rows of `copy`", hint: "use `odbc::query` or `odbc::append` instead")
     }
     guard product == .mysql else { return try send(sql) }
-    if !words.readsRowCount, !words.readsFoundRows {
-      try renewLostSession()
-      try checkUncommitted()
-    }
+    try renewLostSession()
+    if !words.readsRowCount { try checkUncommitted() }
     // This statement sets the count to -1, as any other with rows, and keeps the warnings.
     if exchange(&wasInBlock, with: false), words.readsRowCount { try run("show warnings") }
     guard !words.leavesNoRows else { return try send(sql) }
@@ -214,10 +226,10 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
 
   /// Fails where the next query would crash the driver.
   func requireNoUnreadRows() throws {
-    if let lastingError { throw lastingError }
+    if let error = loss ?? lastingError { throw error }
     guard exchange(&mayHaveUnreadRows, with: false) else { return }
     // The driver does not prepare this statement, so it only fails.
-    do { try run("do 0 + 0") } catch let error as KernelError {
+    do { try run("do 0 + 0") } catch let error as KernelError where loss == nil {
       // A script that catches the error gets no hint, and the driver's own text may be empty.
       let text: String = "the connection is lost, or the driver cannot read the last result; connect again"
       let lasting: KernelError = KernelError(error.kind, "\(text): \(error.text)", cause: error.cause)
@@ -227,6 +239,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   }
 
   private func note(_ words: StatementWords) {
+    if words.setsAutocommit { hasSetAutocommit = true }
     if words.setsZone { mysqlZone = .setByScript }
     if words.endsTransaction(in: product) { uncommitted.settle() }
   }
@@ -253,7 +266,6 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
 
   /// Whether the script has begun a transaction. ODBC has no call for that, so other databases count as having none.
   func isInTransaction() throws -> Bool {
-    try renewLostSession()
     guard mayBeInTransaction else { return false }
     switch product {
     case .postgresql: mayBeInTransaction = try !answer(to: "select 1 where now() <> statement_timestamp()").isEmpty
@@ -324,6 +336,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     var mayBeCommitted: Bool = false
     do {
       try body()
+      if let loss { throw loss }
       let status: Int16 = library.endTransaction(kind, handle, 0)
       // A deferred constraint or a conflict with another transaction refuses the commit.
       let state: String = status < 0 ? library.diagnosis(.connection, handle).state : ""

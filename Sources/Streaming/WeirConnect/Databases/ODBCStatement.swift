@@ -35,7 +35,22 @@ final class ODBCStatement {
 
   /// - Returns: false for `SQL_NO_DATA`.
   @discardableResult
-  func check(_ status: Int16) throws -> Bool { try library.check(status, .statement, handle) }
+  func check(_ status: Int16) throws -> Bool {
+    do { return try library.check(status, .statement, handle) } catch let error as KernelError {
+      // The class 08 of SQLSTATE has the errors of connections.
+      if link.mayReconnect, library.diagnosis(.statement, handle).state.hasPrefix("08") { link.loss = error }
+      throw error
+    }
+  }
+
+  /// The SQL type of the first column of a query, which does not run.
+  func firstType(of query: String) throws -> Int16 {
+    try check(library.prepare(handle, query, Int32(ODBCLibrary.terminated)))
+    var (code, digits, nullable): (Int16, Int16, Int16) = (0, 0, 0)
+    var size: Int = 0
+    _ = try ODBCLibrary.string { try check(library.describe(handle, 1, $0, $1, $2, &code, &size, &digits, &nullable)) }
+    return code
+  }
 
   /// Sets `SQL_ATTR_CURSOR_TYPE` to `SQL_CURSOR_STATIC`.
   func holdResult() throws { try check(library.setStatement(handle, 6, 3, 0)) }

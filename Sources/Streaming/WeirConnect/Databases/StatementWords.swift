@@ -105,8 +105,8 @@ struct StatementWords {
   /// Whether a statement asks MySQL for the count of the one before.
   var readsRowCount: Bool { statements.contains { $0.contains("row_count") } }
 
-  /// Whether a statement asks MySQL for the number of rows that the last query has found.
-  var readsFoundRows: Bool { statements.contains { $0.contains("found_rows") } }
+  /// Whether a statement sets MySQL's `autocommit`.
+  var setsAutocommit: Bool { statements.contains { $0.first == "set" && $0.contains("autocommit") } }
 
   /// Whether a statement sets MySQL's `time_zone`.
   var setsZone: Bool { statements.contains { $0.first == "set" && $0.contains("time_zone") } }
