@@ -1,4 +1,3 @@
-import Synchronization
 import TestSamples
 import Testing
 import WeirHost
@@ -187,50 +186,6 @@ import WeirTables
   }
 
   /// Runs `body`, and what it made is gone afterwards: the home directory is free.
-  /// The rows of a table, by what it announces.
-  private final class Follower: ChangeObserver {
-    private let counts = Mutex<[String: Int]>([:])
-    private let catchUps = Atomic(0)
-
-    /// How often there is each row.
-    var rows: [String: Int] { counts.withLock { $0.filter { $0.value != 0 } } }
-    var hasCaughtUp: Bool { catchUps.load(ordering: .relaxed) > 0 }
-
-    func tableDidChange(_ change: RowChanges) {
-      add(-1, change.removed)
-      add(-1, change.overwritten)
-      add(1, change.replacements)
-      add(1, change.added)
-    }
-
-    func add(_ count: Int, _ columns: [Vector]) {
-      counts.withLock { counts in
-        for row in 0..<(columns.first?.count ?? 0) {
-          counts[columns.map { $0.cell(at: row).text }.joined(separator: ","), default: 0] += count
-        }
-      }
-    }
-
-    func catchUp() { catchUps.add(1, ordering: .relaxed) }
-  }
-
-  @Test(arguments: changes.indices.sampled(every: 4), [[String](), ["v"]])
-  func observersHearOfEachChange(change: Int, sortColumns: [String]) throws {
-    let table = try Self.make(on: MemoryDisk(), sortColumns: sortColumns)
-    let follower = Follower()
-    try table.observe(with: follower) { follower.add(1, try table.rows(in: nil).columns) }
-    do { try Self.changes[change](table) } catch {
-      // Sort columns cannot be dropped. A refused change is not announced.
-      #expect(!sortColumns.isEmpty && !follower.hasCaughtUp)
-    }
-    let lines = try Self.contents(table).split(separator: "\n").dropFirst()
-    #expect(follower.rows == Dictionary(grouping: lines.map(String.init)) { $0 }.mapValues(\.count))
-    table.remove(follower)
-    let rows = follower.rows
-    try table.truncate()
-    #expect(follower.rows == rows)
-  }
-
   private func autoreleased(_ body: () throws -> Void) throws { try body() }
 
   @Test func changedBytesAreFound() throws {

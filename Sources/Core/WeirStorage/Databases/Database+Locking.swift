@@ -36,20 +36,17 @@ extension Database {
 extension DatabaseTable {
   var resource: LockManager.Resource { .table(ObjectIdentifier(self)) }
 
-  /// Runs a write of rows. The table keeps its columns meanwhile, and other writers go on. Afterwards the observers
-  /// catch up.
+  /// Runs a write of rows. The table keeps its columns meanwhile, and other writers go on.
   func writing(_ body: () throws -> Void) throws {
     try database.holding(LockClaims(shared: [resource]), .limited) {
       try requireThere()
       try body()
     }
-    catchUp()
   }
 
-  /// Runs a change of the whole table, when its writers have finished. Afterwards the observers catch up.
+  /// Runs a change of the whole table, when its writers have finished.
   func altering(_ body: () throws -> Void) throws {
     try database.holding(tables: [self], body)
-    catchUp()
   }
 
   /// Runs `body` as the only writer of some partitions, or of all for nil.
@@ -63,6 +60,4 @@ extension DatabaseTable {
       claims ?? LockClaims(exclusive: all), database.waitsForWriters ? .limited : .notForWriters,
       in: database.chunkPath, body)
   }
-
-  func catchUp() { for observer in participants.observers { observer.catchUp() } }
 }

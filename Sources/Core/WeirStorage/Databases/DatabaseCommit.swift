@@ -81,7 +81,6 @@ package final class DatabaseCommit {
     let tables = writes.map(\.table) + drafts.compactMap(\.replaced)
     // The partitions of a write are known only once its rows are routed.
     try database.holding(tables: tables, publishWrites)
-    for table in tables { table.catchUp() }
     for draft in drafts where draft.replaced != nil {
       try catalog.afterCommit { try AccessGate.noteCreation(of: draft.table.secured) }
     }

@@ -14,7 +14,6 @@ package final class DatabaseTable: HeapObject, Sendable {
   private let version: Mutex<DatabaseTableVersion>
   /// Held while a manifest is made and written.
   let publishing = Monitor()
-  let participants = TableParticipants()
   private let isDropped = Atomic(false)
   /// The name that a new table is to get, until the database names it.
   let draftName = Mutex<String?>(nil)
@@ -109,7 +108,6 @@ package final class DatabaseTable: HeapObject, Sendable {
     let changed: [PartitionMap.Change]
     let added: [DatabaseFile]
     let removed: [DatabaseFile]
-    let changes: [RowChanges]
   }
 
   /// Makes the next version, and changes nothing.
@@ -125,17 +123,14 @@ package final class DatabaseTable: HeapObject, Sendable {
     next.nextFile = nextFile.load(ordering: .relaxed)
     let changed = next.partitions.changes(from: before.partitions)
     let (added, removed) = DatabaseTableVersion.files(of: changed)
-    return Step(
-      before: before, next: next, changed: changed, added: added, removed: removed,
-      changes: try changes(changed, from: before, to: next))
+    return Step(before: before, next: next, changed: changed, added: added, removed: removed)
   }
 
-  /// Shows readers and observers a version that is on the disk.
+  /// Shows readers a version that is on the disk.
   func adopt(_ step: Step) {
     version.withLock { $0 = step.next }
     let levels = database.levels
     views.withLock { if $0?.advance(to: step.next, by: step.changed, levels, database.call) != true { $0 = nil } }
-    if !step.changes.isEmpty { participants.tell(step.changes) {} }
   }
 
   /// After a manifest that may or may not have been replaced: the one before is put in its place. Where that fails too,

@@ -38,13 +38,6 @@ package struct RowChanges: Sendable {
     try compare(old, next, isWrittenInPlace: step.table.isPatched && !step.table.kind.isStream)
   }
 
-  /// The difference between two versions of rows that are never changed in place.
-  /// - Throws: `.memory`
-  package init(from old: TableSnapshot, to next: TableSnapshot) throws {
-    (operation, names) = (.update, next.names)
-    try compare(old, next, isWrittenInPlace: false)
-  }
-
   private mutating func compare(_ old: TableSnapshot, _ next: TableSnapshot, isWrittenInPlace: Bool) throws {
     changesColumns = !RowChanges.haveSameColumns(old, next)
     // As many as a stream table has kept in memory.
