@@ -236,14 +236,14 @@ def test_a_lost_autocommit_fails_one_statement(mariadb: DatabaseServer, tmp_path
     assert "`autocommit`" in error and count == "2"
 
 
-def test_an_outage_is_no_lasting_error(mariadb: DatabaseServer, tmp_path: Path) -> None:
-    mariadb.sql(SETUP + "create user guest; grant all on test.* to guest;")
-    lock = f'odbc::execute("{mariadb.source}", "alter user guest account %s")'
-    script = f"""c = odbc::connect("{mariadb.source.replace("root", "guest")};AUTO_RECONNECT=1")
-        odbc::execute(c, "do 1 + 1"); {lock % "lock"}; odbc::execute("{mariadb.source}", "kill user guest")
-        try {{ do {{ odbc::execute(c, "do 1 + 1") }} while (true) }} catch (e) {{ print("failed") }}
-        {lock % "unlock"}; odbc::query(c, "select v from t").size()"""
-    assert printed(tmp_path, script) == ["failed", "2"]
+def test_an_outage_is_no_lasting_error(tmp_path: Path) -> None:
+    with MariaDB() as server:
+        script = f"""c = odbc::connect("{server.source};AUTO_RECONNECT=1"); odbc::execute(c, "do 1 + 1")
+            odbc::execute("{server.source}", "shutdown")
+            try {{ do {{ odbc::execute(c, "do 1 + 1") }} while (true) }} catch (e) {{ }}
+            for (i in 1..3) try {{ odbc::execute(c, "do 1 + 1") }} catch (e) {{ print(e[1]) }}"""
+        errors = printed(tmp_path, script)
+    assert len(errors) == 3 and not any("connect again" in error for error in errors), errors
 
 
 def test_the_probe_for_a_new_session_keeps_the_counts(mariadb: DatabaseServer, tmp_path: Path) -> None:

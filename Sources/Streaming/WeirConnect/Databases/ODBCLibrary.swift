@@ -104,21 +104,21 @@ final class ODBCLibrary: Sendable {
   @discardableResult @inline(never)
   func check(_ status: Int16, _ kind: Kind, _ handle: Handle) throws -> Bool {
     guard status < 0 else { return status != Self.noData }
-    let (state, message): (String, String) = diagnosis(kind, handle)
+    let (state, message, _): (String, String, Int32) = diagnosis(kind, handle)
     let line: String = message.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     throw KernelError(
       .io, line.isEmpty ? "the driver has failed without a message" : "\(line) (SQLSTATE \(state))",
       hint: state == "IM002" ? "name a source of odbc.ini with `DSN=`, or an installed driver with `Driver=`" : nil)
   }
 
-  /// The SQLSTATE and the message of the last failed call on a handle.
-  func diagnosis(_ kind: Kind, _ handle: Handle) -> (state: String, message: String) {
+  /// The SQLSTATE, the message and the database's own code of the last failed call on a handle.
+  func diagnosis(_ kind: Kind, _ handle: Handle) -> (state: String, message: String, code: Int32) {
     var code: Int32 = 0
     var message: String = ""
     let state: String = Self.string { state, _, _ in
       message = Self.string { _ = diagnose(kind.rawValue, handle, 1, state, &code, $0, $1, $2) }
     }
-    return (state, message)
+    return (state, message, code)
   }
 
   /// Returns the string that a function writes, which gets a buffer, its capacity and room for the length.

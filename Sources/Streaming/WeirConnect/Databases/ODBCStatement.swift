@@ -37,8 +37,10 @@ final class ODBCStatement {
   @discardableResult
   func check(_ status: Int16) throws -> Bool {
     do { return try library.check(status, .statement, handle) } catch let error as KernelError {
-      // The class 08 of SQLSTATE has the errors of connections.
-      if link.mayReconnect, library.diagnosis(.statement, handle).state.hasPrefix("08") { link.loss = error }
+      guard link.mayReconnect else { throw error }
+      // The class 08 of SQLSTATE has the errors of connections. A server that is down has only MySQL's own codes.
+      let (state, _, code): (String, String, Int32) = library.diagnosis(.statement, handle)
+      if state.hasPrefix("08") || [2002, 2003, 2005].contains(code) { link.loss = error }
       throw error
     }
   }
