@@ -161,13 +161,15 @@ extension TreePrinter {
   func text(_ arguments: [Argument]) -> String { arguments.map(text).joined(separator: ", ") }
 
   private func text(_ argument: Argument) -> String {
-    let value = argument.value.map(isExact ? argumentText : text) ?? ""
+    let value = argument.value.map { isExact ? argumentText($0, hasKeyword: argument.keyword != nil) : text($0) } ?? ""
     let plain = argument.keyword.map { "\($0.text)=\(value)" } ?? value
     return plain + aliasText(argument.aliases)
   }
 
-  private func argumentText(_ value: Expression) -> String {
-    if case .metacode = value.kind { plainText(value) } else { text(value) }
+  private func argumentText(_ value: Expression, hasKeyword: Bool) -> String {
+    if case .metacode = value.kind { return plainText(value) }
+    // In metacode, the `=` after a keyword binds like a comparison.
+    return hasKeyword ? text(value, above: level(after: .comparison)) : text(value)
   }
 
   /// A name that keeps its quotes, and thus its case on time-series tables.
