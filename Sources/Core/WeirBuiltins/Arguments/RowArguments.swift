@@ -148,6 +148,14 @@ extension RowArguments {
     let (left, right) = (isFlat(call[0]), isFlat(call[1]))
     if left, !right { return PairedRows(try call.vectorOrScalar(0), besideRowsOf: try rows(call, 1)) }
     if right, !left { return PairedRows(rowsOf: try rows(call, 0), beside: try call.vectorOrScalar(1)) }
+    if left, call[0].isScalar != call[1].isScalar {
+      // A scalar stands in each row.
+      let count = call[0].vector?.count ?? call[1].vector?.count ?? 1
+      func side(_ cell: borrowing Cell) throws -> RowValues {
+        try RowValues(columns: [cell.vector ?? Vector.repeating(cell, count: count)])
+      }
+      return try PairedRows(side(call[0]), side(call[1]))
+    }
     if let x = call[0].matrix, let y = call[1].matrix, x.isIndexed, y.isIndexed, x.columns > 1 {
       let (left, right) = try aligned(x, y)
       return try PairedRows(RowValues(left), RowValues(right))

@@ -154,6 +154,9 @@ enum NullFilling {
   static func replacement(_ call: borrowing Call) throws -> Cell {
     if call[0].isScalar {
       guard call[0].isNull else { return call[0].copy() }
+      if let replacements = call[1].vector, !call[0].isVoid {
+        return .vector(try Filling.elementwise(try Vector.repeating(call[0], count: replacements.count), replacements))
+      }
       guard call[1].isScalar else { throw call.expected(1, "a scalar") }
       return call[0].isVoid
         ? call[1].copy() : try Filling.constant(try Vector.repeating(call[0], count: 1), call[1]).cell(at: 0)

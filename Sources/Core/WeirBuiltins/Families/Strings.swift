@@ -245,7 +245,7 @@ enum StringArguments {
 
   static func charAt(_ call: borrowing Call) throws -> Cell {
     guard let places = call[1].vector else {
-      let place = try call.int(1)
+      let place = try call[1].isScalar && call[1].isNull ? -1 : call.int(1)
       return try mappingTextsInPieces(call) { texts in
         try TextRows.integers(texts, .char) { $0.indices.contains(place) ? Int64(Int8(bitPattern: $0[place])) : nil }
       }

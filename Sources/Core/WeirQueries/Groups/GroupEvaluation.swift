@@ -131,7 +131,16 @@ final class GroupEvaluation {
       return try eachGroup(operation, operands, limitsSize: false)
     }
     let count = hasRows ? offsets[groupCount] : groupCount
-    switch try ItemValue.content(try evaluate(operation, operands), step.value.span) {
+    let all: Cell
+    do { all = try evaluate(operation, operands) } catch {
+      // A function may take a parameter only as a scalar, as `yearBegin` takes its month.
+      guard groupCount > 0, ScriptError(error, at: .none).kind == .type,
+        let values = try query.frame.tolerating({ try eachGroup(operation, operands, limitsSize: false) })
+      else { throw error }
+      query.noteGroups(Self.note(step.value, because: "it takes no columns"))
+      return values
+    }
+    switch try ItemValue.content(all, step.value.span) {
     case .scalar(let single): return .scalars(try single.repeatedRuns([0, groupCount]))
     case .vector(let column):
       guard column.count == count else {
