@@ -86,8 +86,8 @@ extension SourceText {
     let start = min(Int(span.start), bytes.count)
     let end = bytes[start...].firstIndex { $0 == UInt8(ascii: ";") || $0 == UInt8(ascii: "\n") } ?? bytes.count
     let line = bytes[startOfLine(at: span.start)..<end]
-    let last = line.lastIndex { $0 != UInt8(ascii: " ") && $0 != UInt8(ascii: "\r") } ?? line.startIndex
-    return line[...last].suffix(2).elementsEqual("\\G".utf8)
+    let last = line.lastIndex { $0 != UInt8(ascii: " ") && $0 != UInt8(ascii: "\r") }
+    return last.map { line[...$0].suffix(2).elementsEqual("\\G".utf8) } ?? false
   }
 
   /// The bytes of `span`, with blanks for texts in quotes.
