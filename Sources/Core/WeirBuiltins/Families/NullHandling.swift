@@ -59,7 +59,7 @@ extension StandardCatalog {
     Builtin("nullFill(X, Y)", rowwiseFrom: 2) { call in
       try call.checkFill()
       return try NullFilling.replacement(call)
-    }.takingPivot.onScalars { ScalarForms.filled($0) },
+    }.takingPivot.usingScalars(.leading).onScalars { ScalarForms.filled($0) },
     Builtin("nullFill!(mutable X, Y)") { call in
       try call.checkFill()
       return try NullFilling.inPlace(call) { try NullFilling.replacement($0) }

@@ -231,7 +231,7 @@ extension QueryBinder {
     default:
       if expression.seriesCall?.isElementwise == true { return true }
       guard let call = PlainCall(expression), let function = elementwiseFunction(call.name) else { return false }
-      return function.declaration.scalarUse == .asRows
+      return [.asRows, .leading].contains(function.declaration.scalarUse)
         || call.arguments.dropFirst().allSatisfy { $0.isLiteral || $0.isEmbeddedScalar }
     }
   }

@@ -16,6 +16,8 @@ enum ScalarRule {
   case logical
   /// A null scalar after the first operand is no limit: `clip`.
   case limits
+  /// A scalar first operand stays a scalar beside rows: `nullFill`.
+  case leading
   /// Scalars give other forms or types than columns do.
   case never
 
@@ -47,6 +49,7 @@ enum ScalarRule {
       else { return nil }
       switch declaration.scalarUse {
       case .asRows: return nil
+      case .leading: self = .leading
       case .condition where call.arguments.count == 3: self = .choice(among: [1, 2], nullCondition: .typedNull)
       case .firstValid: self = .firstValid
       case .selection: self = .selection
@@ -58,7 +61,12 @@ enum ScalarRule {
   }
 
   /// Whether the rule reads the types of all operands, which then have to be steps.
-  var readsOperands: Bool { if case .never = self { false } else { true } }
+  var readsOperands: Bool {
+    switch self {
+    case .never, .leading: false
+    default: true
+    }
+  }
 
   /// Whether a column that was computed for all groups has the value of each group.
   /// - Parameters:
@@ -71,6 +79,7 @@ enum ScalarRule {
     var (possible, certain): ([Int?], [Int?]) = ([], [])
     switch self {
     case .never: return operands.allSatisfy(\.isRows)
+    case .leading: return operands.first?.isRows == true || !hasRows
     case .limits: return operands.dropFirst().allSatisfy { $0.isRows || !$0.hasNull }
     case .selection: return operands[0].isRows || operands.allSatisfy { $0.type == operands[0].type }
     case .logical: return operands[0].isRows || !operands[1].hasNull && operands[0].type == (.bool, 0)

@@ -60,6 +60,8 @@ package enum ElementTest: Sendable {
 package enum ScalarUse: Sendable {
   /// A scalar gives the value and the type that it gives as a row of a column.
   case asRows
+  /// As `asRows`, but a scalar first argument stays a scalar beside rows: `nullFill`.
+  case leading
   /// A scalar first argument chooses one of the two others, which keeps its type: `iif`.
   case condition
   /// The first scalar that is not null is the result, and keeps its type: `coalesce`.

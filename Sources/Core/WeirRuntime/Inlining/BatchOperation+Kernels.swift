@@ -86,7 +86,7 @@ extension BatchOperation {
         && values.dropFirst().contains { try $0.held == nil && $0.lists == nil && $0.column(count: count).hasNull }
       let isAlike =
         switch declaration.scalarUse {
-        case .asRows: !hasLists || isLedByList || declaration.operation != nil
+        case .asRows, .leading: !hasLists || isLedByList || declaration.operation != nil
         case .limits: !hasNullLimit && (!hasLists || isLedByList)
         case .parameters: values.dropFirst().allSatisfy { $0.held != nil }
         case .firstValid, .selection: hasOneType || isLedByList && values.count == 2 && values[1].held != nil
