@@ -114,6 +114,17 @@ struct ExactTextTests {
     #expect(count > 100)
   }
 
+  /// Stored graphs compare these texts, so only a value that would swallow its keyword gets parentheses.
+  @Test(arguments: [
+    ("a == b", "(a == b)"), ("a && b", "(a and b)"), ("1 2 3", "1 2 3"), ("a in b", "a in b"), ("a + b", "a + b"),
+  ])
+  func aKeywordKeepsItsValue(value: String, stored: String) throws {
+    let text: String = "f(k=\(value))"
+    let call: Expression = try parseExpressionText(SourceText(name: "code", text: text)).expression
+    #expect(TreePrinter(.exact).text(call) == "f(k=\(stored))")
+    #expect(try check(text) == 1)
+  }
+
   @Test(arguments: [
     ("(a > 0) != (b > 0)", "(a > 0) != (b > 0)"), ("a between b and c", "a between b and c"),
     ("a between 1 and 2", "a between pair(1, 2)"), ("select tags loc from m", "select tags loc from m"),

@@ -167,9 +167,14 @@ extension TreePrinter {
   }
 
   private func argumentText(_ value: Expression, hasKeyword: Bool) -> String {
-    if case .metacode = value.kind { return plainText(value) }
-    // In metacode, the `=` after a keyword binds like a comparison.
-    return hasKeyword ? text(value, above: level(after: .comparison)) : text(value)
+    // In metacode, the `=` after a keyword binds like a comparison. Other values get no further parentheses, because
+    // stored graphs compare this text.
+    switch value.kind {
+    case .metacode: plainText(value)
+    case .binary(let operation, _, _) where hasKeyword && operation.level <= .comparison: "(\(plainText(value)))"
+    case .isNull where hasKeyword, .quantifiedComparison where hasKeyword: "(\(plainText(value)))"
+    default: text(value)
+    }
   }
 
   /// A name that keeps its quotes, and thus its case on time-series tables.
