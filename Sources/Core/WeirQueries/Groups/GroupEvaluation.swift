@@ -134,7 +134,7 @@ final class GroupEvaluation {
     let all: Cell
     do { all = try evaluate(operation, operands) } catch {
       // A function may take a parameter only as a scalar, as `yearBegin` takes its month.
-      guard groupCount > 0, ScriptError(error, at: .none).kind == .type,
+      guard ScriptError(error, at: .none).kind == .type, groupCount > 0 || takesNulls(operation, like: operands),
         let values = try query.frame.tolerating({ try eachGroup(operation, operands, limitsSize: false) })
       else { throw error }
       query.noteGroups(Self.note(step.value, because: "it takes no columns"))
@@ -149,6 +149,17 @@ final class GroupEvaluation {
       }
       return hasRows ? .rows(column) : .scalars(column)
     }
+  }
+
+  /// Whether an operation accepts scalars of these types. A null may still be an invalid value for it.
+  private func takesNulls(_ operation: GroupOperation, like operands: [ValuesByGroup]) -> Bool {
+    let cells = ArgumentSlab(count: operands.count)
+    defer { withExtendedLifetime(cells) {} }
+    for (index, operand) in operands.enumerated() { cells[index] = .null(operand.type.type, scale: operand.type.scale) }
+    do { _ = try query.frame.evaluate(operation.node, over: cells.cells) } catch {
+      return ScriptError(error, at: .none).kind != .type
+    }
+    return true
   }
 
   private func callsVariable(_ operation: GroupOperation) throws -> Bool {
