@@ -172,16 +172,15 @@ def measure_bound_inserts(binary: str, series: int, count: int = 2_000_000) -> N
 
 
 def measure_sessions(binary: str, seconds: float) -> None:
-    """Each session overwrites its 100 rows in turn, so that the data does not grow."""
+    """Each session overwrites its 100 rows in turn, so that the data does not grow. The time 0 would mean now."""
 
     def work(number: int) -> int:
         client, step = Client(port), 0
         while time.monotonic() < end:
-            client.post(WRITE, f"cpu,n={number} v={step}i {step % 100}".encode())
+            client.post(WRITE, f"cpu,n={number} v={step}i {1 + step % 100}".encode())
             step += 1
-            assert client.rows(f"select count(*), max(v) from m.cpu where n = '{number}'") == [
-                [min(step, 100), step - 1]
-            ]
+            rows = client.rows(f"select count(*), max(v) from m.cpu where n = '{number}'")
+            assert rows == [[min(step, 100), step - 1]], f"session {number} has {rows} after {step} writes"
         return 2 * step
 
     with serving(binary) as (port, process), ThreadPoolExecutor(SESSIONS) as pool:
