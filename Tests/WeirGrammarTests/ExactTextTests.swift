@@ -120,7 +120,8 @@ struct ExactTextTests {
   ])
   func aKeywordKeepsItsValue(value: String, stored: String) throws {
     let text: String = "f(k=\(value))"
-    let call: Expression = try parseExpressionText(SourceText(name: "code", text: text)).expression
+    let statement: Statement? = parseUnit(SourceText(name: "script", text: text)).unit.statements.first
+    guard case .expression(let call)? = statement?.kind else { throw SyntaxError("no call", at: .none) }
     #expect(TreePrinter(.exact).text(call) == "f(k=\(stored))")
     #expect(try check(text) == 1)
   }
