@@ -90,7 +90,8 @@ extension BatchOperation {
         case .limits: !hasNullLimit && (!hasLists || isLedByList)
         case .parameters: values.dropFirst().allSatisfy { $0.held != nil }
         case .firstValid, .selection: hasOneType || isLedByList && values.count == 2 && values[1].held != nil
-        case .condition, .own: false
+        case .own: isLedByList && values.dropFirst().allSatisfy { $0.held != nil }
+        case .condition: false
         }
       return isAlike ? rows : nil
     }
