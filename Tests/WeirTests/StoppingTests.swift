@@ -1,5 +1,6 @@
 import Testing
 import Weir
+import WeirHost
 
 /// Stopping a statement, or closing its session, costs no row without an error.
 @Suite struct StoppingTests {
@@ -36,6 +37,43 @@ import Weir
     let script: Script = "for (i in 0:20) insert into ticks values (1, 1.25); flushStreaming(); size(results)"
     #expect(try await AsyncSession(in: workspace).query(script, as: Int.self) == [20])
     await owner.close()
+  }
+
+  /// A request raises the flag of the task first, and its thread may then pause before it reaches the session.
+  @Test(arguments: ["seen.append!(cutShort(1.0))", "seen.append!(exec cutShort(v) from row)", "e.append!(row)"])
+  func aResultThatWasCutShortIsNotUsed(statement: String) throws {
+    let session = Session()
+    try session.register("cutShort(x)") { arguments in
+      if arguments[0].description.contains("1") { StopFlag.ofThisTask?.pointee.store(true, ordering: .relaxed) }
+      return arguments[0]
+    }
+    try session.evaluate(
+      """
+      seen = array(DOUBLE, 0); row = table([7] as k, [1.0] as v); results = table(1:0, `k`v, [INT, DOUBLE])
+      e = createReactiveStateEngine(`e, <cutShort(v)>, results, results, `k)
+      """)
+    #expect(#expect(throws: WeirError.self) { try session.evaluate(statement) }?.kind == "interrupted")
+    #expect(try session.evaluate("size(seen) + size(results)")?.integer == 0)
+  }
+
+  /// A request reaches the newest engines first, so the others delay it for `e`.
+  @Test(arguments: ["invGamma(2.5, 1.5, v)", "invGamma(2.5, 1.5, [v])[0]"])
+  func aStoppedEngineWritesNoInexactResult(formula: String) throws {
+    let session = Session()
+    try session.evaluate(
+      """
+      def slow(v) { for (i in 0:1) y = \(formula); return y }
+      row = table([7] as k, [0.3] as v); results = table(1:0, `k`v, [INT, DOUBLE])
+      for (i in 0:200) createReactiveStateEngine("e" + string(i), <slow(v)>, row, results, `k)
+      e = getStreamEngine(`e0); e.append!(row)
+      """)
+    for _ in 0..<30 {
+      let error = #expect(throws: WeirError.self) {
+        try session.evaluate("do { e.append!(row) } while (true)", timeLimit: .milliseconds(3))
+      }
+      #expect(error?.kind == "interrupted")
+    }
+    #expect(try session.evaluate("sum(results.v != slow(0.3))")?.integer == 0)
   }
 
   @Test func closeAfterAWriteLosesNoRow() async throws {

@@ -12,6 +12,9 @@ extension StandardCatalog {
     let parameters: [String]
     /// The second argument is 0 for a family with one parameter.
     let make: @Sendable (Double, Double) -> Distribution?
+
+    /// Without a closed form, an element may take a millisecond and more, and an interruption leaves it inexact.
+    var isSlow: Bool { !["Normal", "Uniform", "Exp", "Weibull", "Logistic"].contains(name) }
   }
 
   private static let families: [Family] = [
@@ -87,9 +90,7 @@ extension StandardCatalog {
     _ body: @escaping @Sendable (TabulatedDistribution, Double) -> Double
   ) -> Builtin {
     let name = prefix + family.name
-    // Without a closed form, an element may take a millisecond and more.
-    let isSlow = !["Normal", "Uniform", "Exp", "Weibull", "Logistic"].contains(family.name)
-    let (count, make) = (family.parameters.count, family.make)
+    let (count, make, isSlow) = (family.parameters.count, family.make, family.isSlow)
     return Builtin("\(name)(\(family.parameters.joined(separator: ", ")), X)") { call in
       let rows = call[family.parameters.count].vector?.count ?? 0
       let distribution = TabulatedDistribution(try distribution(family, call), forRows: rows)
@@ -98,7 +99,8 @@ extension StandardCatalog {
       }
     }.takingRowByRow(family.parameters.count).takingWholeColumns.onScalars(giving: .double) { call in
       guard let distribution = distribution(call, parameterCount: count, make) else { return nil }
-      return ScalarForms.mapping(call.words(count)) { scalar(distribution, $0) }
+      let result: RawCell? = ScalarForms.mapping(call.words(count)) { scalar(distribution, $0) }
+      return isSlow && StopFlag.isRaised ? nil : result
     }
   }
 
@@ -122,7 +124,7 @@ extension StandardCatalog {
 
   static let samplers: [Builtin] = families.filter { $0.name != "Zipf" }.map { family in
     let name = "rand" + family.name
-    let (parameterCount, make) = (family.parameters.count, family.make)
+    let (parameterCount, make, isSlow) = (family.parameters.count, family.make, family.isSlow)
     return Builtin("\(name)(\(family.parameters.joined(separator: ", ")), count)") { call in
       let count = try sampleCount(call, family.parameters.count)
       // A deviation of 0 has samples, but no density.
@@ -133,7 +135,8 @@ extension StandardCatalog {
     }.onScalars(draws: true) { call in
       guard call.count == parameterCount, let distribution = distribution(call, parameterCount: parameterCount, make)
       else { return nil }
-      return ScalarForms.draw(from: distribution, call)
+      let result: RawCell = ScalarForms.draw(from: distribution, call)
+      return isSlow && StopFlag.isRaised ? nil : result
     }
   }
 }

@@ -136,7 +136,7 @@ package struct ExecutionState {
   @inline(__always)
   func check() throws {
     try checkDepth()
-    try checkCancellation()
+    try checkAttention()
   }
 
   /// - Throws: `.depth`
@@ -153,12 +153,12 @@ package struct ExecutionState {
   }
 
   /// For each turn of a loop.
-  /// - Throws: as `checkCancellation`.
+  /// - Throws: as `checkAttention`.
   @inline(__always)
   mutating func checkTurn() throws {
     turnCount &+= 1
     if turnCount % ExecutionState.turnsPerRest == 0 { rest() }
-    try checkCancellation()
+    try checkAttention()
   }
 
   /// Counts a turn for which `checkTurn` would do nothing else.
@@ -171,7 +171,7 @@ package struct ExecutionState {
     return true
   }
 
-  /// Whether `checkCancellation` has something to do.
+  /// Whether `checkAttention` has something to do.
   @inline(__always) var needsAttention: Bool { attention.pointee.load(ordering: .relaxed) }
 
   static let turnsPerRest: UInt32 = 1 << 20
@@ -190,9 +190,19 @@ package struct ExecutionState {
     }
   }
 
-  /// - Throws: `.interrupted` when the statement is to stop, `.memory` when there is hardly any left.
+  /// The check after a wait or a kernel, which ends early when it sees the task's `StopFlag`. A request raises that
+  /// flag before the attention, so only the flag tells whether a result is complete.
+  /// - Throws: as `checkAttention`.
   @inline(__always)
   package func checkCancellation() throws {
+    try checkAttention()
+    try Interruption.check()
+  }
+
+  /// The cheaper check for work that is always complete. It may notice a request only at its next call.
+  /// - Throws: `.interrupted` when the statement is to stop, `.memory` when there is hardly any left.
+  @inline(__always)
+  func checkAttention() throws {
     if attention.pointee.load(ordering: .relaxed) { try ExecutionState.attend(flag, attention, session) }
   }
 

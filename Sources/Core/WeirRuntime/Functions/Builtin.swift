@@ -479,6 +479,11 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   }
 
   package override func invoke(_ call: borrowing Call) throws -> Cell {
+    if let scalar: RawCell = scalarResult(call) {
+      let result = Cell(owning: scalar)
+      try call.state.pointee.checkAttention()
+      return result
+    }
     let result = try evaluate(call)
     // After an interruption the result is incomplete.
     try call.state.pointee.checkCancellation()
@@ -486,17 +491,21 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   }
 
   @inline(__always)
-  private func evaluate(_ call: borrowing Call) throws -> Cell {
+  private func scalarResult(_ call: borrowing Call) -> RawCell? {
     if let operation, call.count == 2 {
       let operation = call.state.pointee.propagatesNulls ? operation.propagatingNulls : operation
       let scalar = operation.apply(scalars: call.arguments[0].raw, call.arguments[1].raw)
-      if scalar.tag != noFastPath { return Cell(owning: scalar) }
+      if scalar.tag != noFastPath { return scalar }
     }
-    if let scalarForm, Shortcut.typedLoops.isOn, let scalar = scalarForm._withUnsafeGuaranteedRef({ $0.body(call) }) {
-      assert(scalar.isPlain, "a scalar form returns an inline scalar")
-      return Cell(owning: scalar)
-    }
-    return switch axis {
+    guard let scalarForm, Shortcut.typedLoops.isOn else { return nil }
+    let scalar: RawCell? = scalarForm._withUnsafeGuaranteedRef { $0.body(call) }
+    assert(scalar?.isPlain != false, "a scalar form returns an inline scalar")
+    return scalar
+  }
+
+  @inline(__always)
+  private func evaluate(_ call: borrowing Call) throws -> Cell {
+    switch axis {
     case .whole: try body(call)
     // A scalar in place is the common case of a loop: no form to look into.
     case .elementwise where call.count > 0 && !call[0].isHeap: try body(call)

@@ -5,7 +5,8 @@ import WeirTables
 ///     Builtin("signbit(X)") { call in … }.onScalars { call in ScalarForms.signBit(call) }
 ///
 /// A form returns exactly the result of the body, as an inline scalar, and has no side effect. It returns nil wherever
-/// the body would fail or warn, and for all arguments that it does not know. The body then computes the call.
+/// the body would fail or warn, for all arguments that it does not know, and when an interruption has cut its work
+/// short. The body then computes the call.
 package final class ScalarForm: Sendable {
   package typealias Body = @Sendable (borrowing Call) -> RawCell?
 

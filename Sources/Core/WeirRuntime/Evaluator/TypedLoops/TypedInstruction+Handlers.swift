@@ -319,9 +319,7 @@ extension UnsafeMutablePointer<TypedInstruction> {
   @inline(never)
   fileprivate func scalarForm() -> Self {
     let site: ScalarCallSite = pointee.subject.unsafelyUnwrapped.load(as: ScalarCallSite.self)
-    let value: RawCell? = site.result()
-    // After an interruption the result of a slow function is incomplete.
-    return site.state.pointee.needsAttention ? failure : giveChecked(value)
+    return giveChecked(site.result())
   }
 
   @inline(__always)
