@@ -580,7 +580,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   @inline(never)
   private func restore(_ checkpoint: Checkpoint) throws {
-    try (core as? any SavedCore)?.decode(checkpoint.states)
+    // The rows are taken back even when the task is asked to stop.
+    try StopFlag.watching(nil) { try (core as? any SavedCore)?.decode(checkpoint.states) }
     rowCounts = checkpoint.rowCounts
   }
 
