@@ -3,7 +3,7 @@ import WeirTables
 
 /// The digests SHA-1 and SHA-2 (FIPS 180-4).
 ///
-/// After an interruption a digest is incomplete; the evaluator then throws before a script can see it.
+/// After an interruption the digest of 64 KB or more is incomplete, so a caller with such a message checks afterwards.
 package enum SecureHash: String, Sendable {
   case sha1, sha224, sha256, sha384, sha512
 
@@ -40,7 +40,8 @@ package enum SecureHash: String, Sendable {
       state.update(from: first, count: first.count)
       // The message is followed by a one bit, zeros, and its length in bits, which has two words.
       let end = message.count + 1 + 2 * size
-      for start in stride(from: 0, to: end, by: 16 * size) where start & 0xFFFF != 0 || !StopFlag.isRaised {
+      for start in stride(from: 0, to: end, by: 16 * size) {
+        if start > 0, start & 0xFFFF == 0, StopFlag.isRaised { break }
         load(message, from: start, into: UnsafeMutableRawBufferPointer(start: words, count: 16 * size), end: end)
         for index in 0..<16 { words[index] = Word(bigEndian: words[index]) }
         add(state, words)

@@ -20,10 +20,10 @@ extension FixedVector {
     _ = try TemporalConversion.convert(0, from: self.type, to: type)
     let result = try FixedVector(type, count: count)
     switch (storage, type.storage) {
-    case (.int32, .int32): convert(pointer(Int32.self), result.pointer(Int32.self), to: type)
-    case (.int32, _): convert(pointer(Int32.self), result.pointer(Int64.self), to: type)
-    case (_, .int32): convert(pointer(Int64.self), result.pointer(Int32.self), to: type)
-    default: convert(pointer(Int64.self), result.pointer(Int64.self), to: type)
+    case (.int32, .int32): try convert(pointer(Int32.self), result.pointer(Int32.self), to: type)
+    case (.int32, _): try convert(pointer(Int32.self), result.pointer(Int64.self), to: type)
+    case (_, .int32): try convert(pointer(Int64.self), result.pointer(Int32.self), to: type)
+    default: try convert(pointer(Int64.self), result.pointer(Int64.self), to: type)
     }
     return result
   }
@@ -31,14 +31,14 @@ extension FixedVector {
   @inline(__always)
   private func convert<Source: FixedWidthInteger & VectorElement, Target: FixedWidthInteger & VectorElement>(
     _ source: UnsafeMutablePointer<Source>, _ target: UnsafeMutablePointer<Target>, to type: ElementType
-  ) {
-    guard self.type != .month, type != .month else { return convertMonths(source, target, to: type) }
+  ) throws {
+    guard self.type != .month, type != .month else { return try convertMonths(source, target, to: type) }
     let own = self.type.nanosecondsPerUnit
     let other = type.nanosecondsPerUnit
     let dropsDate = self.type.hasDate && type.isTimeOfDay
     let (day, unit) = (FloorDivisor(TemporalConversion.nanosecondsPerDay / own), FloorDivisor(max(other / own, 1)))
     let multiplier = max(own / other, 1)
-    TemporalLoop.each(source, count, target) { value in
+    try TemporalLoop.each(source, count, target) { value in
       let within = dropsDate ? day.remainder(value) : value
       if other > own { return Target(exactly: unit.quotient(within)) ?? .null }
       let (scaled, overflow) = within.multipliedReportingOverflow(by: multiplier)
@@ -49,12 +49,12 @@ extension FixedVector {
   @inline(__always)
   private func convertMonths<Source: FixedWidthInteger & VectorElement, Target: FixedWidthInteger & VectorElement>(
     _ source: UnsafeMutablePointer<Source>, _ target: UnsafeMutablePointer<Target>, to type: ElementType
-  ) {
+  ) throws {
     if type == .month {
       let units = FloorDivisor(TemporalConversion.nanosecondsPerDay / self.type.nanosecondsPerUnit)
       var lastDay = Int64.min
       var lastMonth = Target.null
-      TemporalLoop.each(source, count, target) { value in
+      try TemporalLoop.each(source, count, target) { value in
         let day = units.quotient(value)
         if day != lastDay {
           lastDay = day
@@ -65,7 +65,7 @@ extension FixedVector {
       return
     }
     let units = TemporalConversion.nanosecondsPerDay / type.nanosecondsPerUnit
-    TemporalLoop.each(source, count, target) { month in
+    try TemporalLoop.each(source, count, target) { month in
       let (scaled, overflow) = TemporalConversion.firstDay(ofMonth: month).multipliedReportingOverflow(by: units)
       return overflow ? .null : Target(exactly: scaled) ?? .null
     }

@@ -99,7 +99,7 @@ struct RowPacking {
       for part in parts { add(part, to: values, rows) }
     }
     try RadixSort.sort(values, scratch, rowCount, shift: rowBits, bits: bits, threads)
-    return keepsAll || orderTied(values, threads)
+    return try keepsAll || orderTied(values, threads)
   }
 
   private func add(_ part: Part, to values: UnsafeMutablePointer<UInt64>, _ rows: Range<Int>) {
@@ -115,7 +115,7 @@ struct RowPacking {
 
   /// Puts rows that agree in the bits that are kept in the order of their whole codes; false when there are too many of
   /// them that differ in others.
-  private func orderTied(_ values: UnsafeMutablePointer<UInt64>, _ threads: any Threads) -> Bool {
+  private func orderTied(_ values: UnsafeMutablePointer<UInt64>, _ threads: any Threads) throws -> Bool {
     let tied = Atomic(0)
     RowPieces.forEach(rows: rowCount, threads) { _, places in
       // A run belongs to the piece that it begins in.
@@ -136,6 +136,7 @@ struct RowPacking {
       }
       tied.wrappingAdd(own, ordering: .relaxed)
     }
+    try Interruption.check()
     return tied.load(ordering: .relaxed) * Self.tiedShare < rowCount
   }
 

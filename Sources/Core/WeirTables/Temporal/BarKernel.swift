@@ -34,7 +34,7 @@ package enum BarKernel {
     _ interval: Int64, _ closesRight: Bool
   ) {
     let (grid, label) = (TimeGrid(step: interval, closesRight: closesRight), closesRight ? interval : 0)
-    TemporalLoop.each(source + rows.lowerBound, rows.count, target + rows.lowerBound) { value in
+    TemporalLoop.chunk(source + rows.lowerBound, rows.count, target + rows.lowerBound) { value in
       Element(truncatingIfNeeded: grid.start(before: value) &+ label)
     }
   }

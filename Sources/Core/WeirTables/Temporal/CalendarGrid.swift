@@ -174,7 +174,7 @@ extension CalendarGrid {
       try calendar.require(extent.upperBound)
       _ = try calendar.knownDay(calendar.index(of: extent.lowerBound))
     }
-    TemporalLoop.days(source, dates.count, result.pointer(Int32.self), dayOf: { $0 }) {
+    try TemporalLoop.days(source, dates.count, result.pointer(Int32.self), dayOf: { $0 }) {
       Int32(truncatingIfNeeded: day(of: Int($0), origin: first, step: step, keepsWeekends: keepsWeekends))
     }
     return result

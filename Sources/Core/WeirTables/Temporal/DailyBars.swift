@@ -32,11 +32,13 @@ package struct DailyBars: Sendable {
     let unitsPerDay = TemporalConversion.nanosecondsPerDay / values.type.nanosecondsPerUnit
     let result = try FixedVector(values.type, count: values.count)
     if values.storage == .int32 {
-      TemporalLoop.each(values.pointer(Int32.self), values.count, result.pointer(Int32.self)) {
+      try TemporalLoop.each(values.pointer(Int32.self), values.count, result.pointer(Int32.self)) {
         Int32(truncatingIfNeeded: bar($0, unitsPerDay))
       }
     } else {
-      TemporalLoop.each(values.pointer(Int64.self), values.count, result.pointer(Int64.self)) { bar($0, unitsPerDay) }
+      try TemporalLoop.each(values.pointer(Int64.self), values.count, result.pointer(Int64.self)) {
+        bar($0, unitsPerDay)
+      }
     }
     return result
   }

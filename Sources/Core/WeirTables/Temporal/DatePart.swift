@@ -95,17 +95,17 @@ extension Vector {
     let result = try FixedVector(.int, count: count)
     let target = result.pointer(Int32.self)
     if type == .month {
-      TemporalLoop.days(pointer(Int32.self), count, target, dayOf: TemporalConversion.firstDay) {
+      try TemporalLoop.days(pointer(Int32.self), count, target, dayOf: TemporalConversion.firstDay) {
         part.value(ofDay: $0)
       }
     } else {
       let day = FloorDivisor(TemporalConversion.nanosecondsPerDay / type.nanosecondsPerUnit)
       if storage == .int32 {
-        TemporalLoop.days(pointer(Int32.self), count, target, dayOf: { day.quotient($0) }) {
+        try TemporalLoop.days(pointer(Int32.self), count, target, dayOf: { day.quotient($0) }) {
           part.value(ofDay: $0)
         }
       } else {
-        TemporalLoop.days(pointer(Int64.self), count, target, dayOf: { day.quotient($0) }) {
+        try TemporalLoop.days(pointer(Int64.self), count, target, dayOf: { day.quotient($0) }) {
           part.value(ofDay: $0)
         }
       }
@@ -133,9 +133,9 @@ extension Vector {
       Int32(truncatingIfNeeded: divisors.turn.remainder(divisors.unit.quotient(value)) &* factor)
     }
     if storage == .int32 {
-      TemporalLoop.each(pointer(Int32.self), count, target, body)
+      try TemporalLoop.each(pointer(Int32.self), count, target, body)
     } else {
-      TemporalLoop.each(pointer(Int64.self), count, target, body)
+      try TemporalLoop.each(pointer(Int64.self), count, target, body)
     }
     return result
   }
@@ -155,17 +155,24 @@ extension Vector {
 }
 
 /// Loops over raw temporal values; nulls stay null.
-///
-/// After an interruption the remaining rows are uninitialised; the evaluator then throws before a script can see them.
 enum TemporalLoop {
+  /// - Throws: `.interrupted`.
   @inline(__always)
   static func each<Source: FixedWidthInteger & VectorElement, Target: FixedWidthInteger & VectorElement>(
+    _ source: UnsafeMutablePointer<Source>, _ count: Int, _ target: UnsafeMutablePointer<Target>,
+    _ body: (Int64) -> Target
+  ) throws {
+    try Interruption.inChunks(count) { start, end in chunk(source + start, end - start, target + start, body) }
+  }
+
+  /// The same for a caller that checks for interruptions itself.
+  @inline(__always)
+  static func chunk<Source: FixedWidthInteger & VectorElement, Target: FixedWidthInteger & VectorElement>(
     _ source: UnsafeMutablePointer<Source>, _ count: Int, _ target: UnsafeMutablePointer<Target>,
     _ body: (Int64) -> Target
   ) {
     var row = 0
     while row < count {
-      if row & 65_535 == 0, StopFlag.isRaised { return }
       target[row] = source[row].isNull ? .null : body(Int64(source[row]))
       row &+= 1
     }
@@ -176,11 +183,11 @@ enum TemporalLoop {
   static func days<Source: FixedWidthInteger & VectorElement>(
     _ source: UnsafeMutablePointer<Source>, _ count: Int, _ target: UnsafeMutablePointer<Int32>,
     dayOf: (Int64) -> Int64, _ body: (Int64) -> Int32
-  ) {
+  ) throws {
     let size = count >= 4096 ? 4096 : count >= 64 ? 64 : 1
-    withUnsafeTemporaryAllocation(of: (day: Int64, value: Int32).self, capacity: size) { cache in
+    try withUnsafeTemporaryAllocation(of: (day: Int64, value: Int32).self, capacity: size) { cache in
       cache.initialize(repeating: (.min, .null))
-      each(source, count, target) { value in
+      try each(source, count, target) { value in
         let day = dayOf(value)
         let slot = Int(truncatingIfNeeded: day) & (size &- 1)
         if cache[slot].day != day { cache[slot] = (day, body(day)) }

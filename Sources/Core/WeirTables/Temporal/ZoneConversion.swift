@@ -19,11 +19,11 @@ package enum ZoneConversion {
       return value &+ (local - seconds) &* unitsPerSecond
     }
     if values.storage == .int32 {
-      TemporalLoop.each(values.pointer(Int32.self), values.count, result.pointer(Int32.self)) {
+      try TemporalLoop.each(values.pointer(Int32.self), values.count, result.pointer(Int32.self)) {
         Int32(exactly: convert($0)) ?? .null
       }
     } else {
-      TemporalLoop.each(values.pointer(Int64.self), values.count, result.pointer(Int64.self), convert)
+      try TemporalLoop.each(values.pointer(Int64.self), values.count, result.pointer(Int64.self), convert)
     }
     return result
   }

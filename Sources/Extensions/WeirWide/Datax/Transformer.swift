@@ -92,6 +92,7 @@ struct Transformer {
       return .replace(String(decoding: isLeft ? padding + units : units + padding, as: UTF16.self))
     case .digest(let isMD5, let isUppercase):
       let digits = Self.digest(ForeignBytes.bytes(of: text ?? ""), isMD5: isMD5)
+      try Interruption.check()
       return .replace(isUppercase ? digits.uppercased() : digits)
     case .filter(let relation, let operand): return try Self.filter(value, text, relation, operand)
     }

@@ -29,6 +29,8 @@ final class QueryRun {
       }
       result.untypedColumns = operation.kind == .union ? untyped.intersection(second.untypedColumns) : untyped
     }
+    // After an interruption the result of an aggregate is incomplete.
+    try Interruption.check()
     return try maySpill ? result : result.whole()
   }
 

@@ -94,6 +94,8 @@ extension VectorExpression {
           if row & 63 == 63 { try Interruption.check() }
           if takesNull || !first.at(row).hasNull { try body(first.at(row), &bytes) }
         }
+        // After an interruption a digest is incomplete.
+        try Interruption.check()
         return result.keepingEmpty { takesNull || !first.at($0).hasNull }
       }
     }
