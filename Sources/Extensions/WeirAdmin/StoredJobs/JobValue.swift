@@ -121,15 +121,9 @@ package final class JobValue: NamedObject {
 
   /// Metacode is stored as text. Its embedded values become captured variables.
   private static func node(of code: CodeObject, _ session: SessionContext) throws -> Node {
-    var variables: CapturedVariables = code.variables
-    let rewriter: TreeRewriter = TreeRewriter(replace: { expression in
-      guard case .embedded(let object) = expression.kind, let value = object as? EmbeddedValue else { return nil }
-      let own: String? = (value.variable ?? value.name).flatMap { SessionContext.isIdentifier($0) ? $0 : nil }
-      let name: String = own.flatMap { variables[$0] == nil ? $0 : nil } ?? "weirValue\(variables.count)"
-      variables[name] = value
-      return Expression(.name(Name(name)))
-    })
-    let text: String = TreePrinter.metacode(.exact).text(try rewriter.rewrite(code.content))
+    let stored: CodeObject = try code.forStoring()
+    let variables: CapturedVariables = stored.variables
+    let text: String = TreePrinter.metacode(.exact).text(stored.content)
     let names: [String] = variables.keys.sorted()
     return (.code, [try session.storedUnit(for: text).archive, text] + names, names.compactMap { variables[$0] })
   }
@@ -232,7 +226,7 @@ package final class JobValue: NamedObject {
       } else if case .expression(let quoted) = content, case .metacode(let inner) = quoted.kind {
         content = inner
       }
-      return .code(CodeObject(content, variables: variables))
+      return .code(try CodeObject(content, variables: variables).afterLoading())
     case .builtin: return .function(try known(session.catalog.function(word(0))))
     case .named: return .function(try known(session.open(unit()).functions[word(1)]))
     case .closure:

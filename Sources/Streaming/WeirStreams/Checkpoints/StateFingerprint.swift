@@ -12,6 +12,8 @@ package struct StateFingerprint: Sendable {
   var signature: [String] = []
   /// Empty for such a snapshot.
   private(set) var values: [String: String] = [:]
+  /// The `values` of stored metacode as snapshots before format 10 have them, with variables for embedded values.
+  private var formerValues: [String: String] = [:]
   /// The functions and arguments whose change lets a state resume with a warning. Empty before format 10.
   private var advisories: [String: String] = [:]
 
@@ -72,7 +74,9 @@ package struct StateFingerprint: Sendable {
       advisories["`\(name)`"] = nil
       if name.hasPrefix("metrics") || name == "filter" {
         let data: MetricValues = try MetricValues(inCallsOf: call[index], of: kind, over: inputs, in: call.session)
-        values[name] = call.codeText(call[index]) + (name == "filter" ? "" : " with \(data.checksum)")
+        let suffix: String = name == "filter" ? "" : " with \(data.checksum)"
+        values[name] = try call.codeText(call[index]) { try $0.asWritten() } + suffix
+        formerValues[name] = call.codeText(call[index]) + suffix
         for (function, checksum) in data.functionChecksums {
           advisories["definition of `\(function)`"] = String(checksum)
         }
@@ -118,7 +122,7 @@ package struct StateFingerprint: Sendable {
     guard values["kind"] == stored.values["kind"] else { return ["kind"] }
     return Set(values.keys).union(stored.values.keys).sorted().filter { name in
       guard Self.inputNames.contains(name), let own = values[name], let old = stored.values[name] else {
-        return values[name] != stored.values[name]
+        return values[name] != stored.values[name] && (formerValues[name] ?? values[name]) != stored.values[name]
       }
       return !own.hasPrefix(old)
     }

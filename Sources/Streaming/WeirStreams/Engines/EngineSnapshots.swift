@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRuntime
 import WeirStorage
 import WeirSyntax
 import WeirTables
@@ -13,8 +14,10 @@ final class EngineSnapshots {
   /// The rules by which the engine computes. States do not record their types, so an engine that resumes keeps the
   /// rules of its snapshot.
   let rules: LegacyRules
-  /// See `MetricValues`.
-  var valuesChecksum: UInt64 = 0
+  /// See `MetricValues`. It is the same for stored metrics and their original.
+  private var valuesChecksum: UInt64 = 0
+  /// The checksum of the metrics as they are given, which Raft groups and snapshots before format 10 have.
+  private(set) var givenChecksum: UInt64 = 0
   let file: SnapshotFile
   /// The snapshot that `restore` has yet to decode.
   var contents: SnapshotFile.Contents?
@@ -42,6 +45,12 @@ final class EngineSnapshots {
     // The next checkpoint replaces the commit record, which a member that is created later would need.
     for member in contents?.record.members ?? [] { try SnapshotFile(member: member, disk: host.disk).recover() }
     self.rules = try contents.map { try SnapshotHeader(of: $0.columns).rules } ?? rules
+  }
+
+  /// Notes the values in the metrics of the call that creates the engine.
+  func noteValues(of call: borrowing Call, over inputs: [TableSnapshot]) throws {
+    valuesChecksum = try MetricValues(of: call, over: inputs, isAsWritten: true).checksum
+    givenChecksum = try MetricValues(of: call, over: inputs).checksum
   }
 
   /// For an engine without `snapshotDir`, which is saved with the engine of `other`.
@@ -106,7 +115,7 @@ final class EngineSnapshots {
         error.kind, "the snapshot of '\(engine)' does not fit the engine: \(error.text)",
         hint: "restore the former metrics, or remove the snapshot from \(directory) and replay the input")
     }
-    if saved.valuesChecksum != 0, saved.valuesChecksum != valuesChecksum {
+    if ![0, valuesChecksum, givenChecksum].contains(saved.valuesChecksum) {
       changed.removeAll { $0.hasPrefix("metrics") }
       notify(
         "weir: the engine `\(engine)` resumes from a snapshot that was computed with other values of the variables in "

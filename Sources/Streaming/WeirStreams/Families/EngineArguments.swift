@@ -45,7 +45,7 @@ extension Call {
       definition.settings[setting.column] = EmbeddedValue(shown)
     }
     definition.snapshots = try snapshots(of: name)
-    definition.snapshots?.valuesChecksum = try MetricValues(of: self, over: inputs).checksum
+    try definition.snapshots?.noteValues(of: self, over: inputs)
     if recipe == nil { definition.callTexts = EngineRecipe.definition(of: self, with: definition.snapshots) }
     if definition.snapshots != nil || kind.isSavedWithPipeline {
       definition.fingerprint = try fingerprint(kind, inputs, metrics: metrics)
@@ -111,10 +111,12 @@ extension Call {
   }
 
   /// The text of a value; that of metacode is as it was written, without its brackets.
-  func codeText(_ value: borrowing Cell) -> String {
-    if let code = value.code { return code.plainText }
+  func codeText(_ value: borrowing Cell) -> String { codeText(value) { $0 } }
+
+  func codeText(_ value: borrowing Cell, _ form: (CodeObject) throws -> CodeObject) rethrows -> String {
+    if let code = value.code { return try form(code).plainText }
     guard let tuple = value.tuple else { return value.text }
-    return (0..<tuple.count).map { codeText(tuple.cell(at: $0)) }.joined(separator: ", ")
+    return try (0..<tuple.count).map { try codeText(tuple.cell(at: $0), form) }.joined(separator: ", ")
   }
 
   package func engineName() throws -> String {

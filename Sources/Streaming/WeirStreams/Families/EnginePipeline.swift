@@ -212,7 +212,7 @@ struct EnginePipeline {
       }
       if index == 0 {
         definition.snapshots = snapshots
-        snapshots?.valuesChecksum = try MetricValues(of: call, over: [part.input]).checksum
+        try snapshots?.noteValues(of: call, over: [part.input])
         definition.fingerprint = try StateFingerprint(
           of: call, part.kind, [part.input], signature: signature, stages: parts.map { "\($0.kind) \($0.metrics)" })
         definition.recipe = recipe

@@ -93,7 +93,7 @@ package final class EngineRecipe: Sendable {
   /// The definition of an engine that a group may adopt although it has no recipe; empty outside of clusters.
   static func definition(of call: borrowing Call, with snapshots: EngineSnapshots?) -> [String] {
     guard let snapshots, call.session.site.network != nil, call.isGiven("snapshotDir") else { return [] }
-    return definition(of: call, checksum: snapshots.valuesChecksum)
+    return definition(of: call, checksum: snapshots.givenChecksum)
   }
 
   /// The arguments that may differ between the nodes, as may the fixed arguments of a handler.

@@ -14,6 +14,8 @@ final class MetricValues {
   private let columns: Set<String>
   /// Whether the engine may keep the arguments of any function of a script, for the rows of a window.
   private var hasWindows: Bool = true
+  /// Whether stored metacode counts like its original.
+  private var isAsWritten: Bool = false
   /// Has visited the calls that may have a state.
   private lazy var survey: CodeSurvey = CodeSurvey(in: session)
 
@@ -24,8 +26,9 @@ final class MetricValues {
     survey.definitions.filter { !$0.name.isEmpty }.map { ($0.name, Self.checksum(Self.emptyChecksum, adding: $0.text)) }
   }
 
-  init(of call: borrowing Call, over inputs: [TableSnapshot]) throws {
+  init(of call: borrowing Call, over inputs: [TableSnapshot], isAsWritten: Bool = false) throws {
     session = call.session
+    self.isAsWritten = isAsWritten
     columns = Set(inputs.flatMap(\.names).map { $0.lowercased() })
     for name in ["metrics", "metrics1", "metrics2", "filter"] where call.hasParameter(name) && call.isGiven(name) {
       try add(call[call.index(of: name)])
@@ -102,7 +105,8 @@ final class MetricValues {
   @inline(never)
   private func add(_ value: borrowing Cell) throws {
     try NestingLimit.checkStack()
-    if let code = value.code {
+    if let given = value.code {
+      let code: CodeObject = isAsWritten ? try given.asWritten() : given
       for item in code.items { try add(item.expression, code.variables) }
     } else if let elements = value.vector ?? value.pair?.elements {
       add("\(elements.count) elements")
@@ -121,6 +125,8 @@ final class MetricValues {
     for name in words.allNames.sorted() where !columns.contains(name.lowercased()) {
       let value: Cell = variables[name]?.cell.copy() ?? session.globals.value(name) ?? .missing
       if !value.isMissing, variables[name] == nil { globalNames.append(name) }
+      // Stored metacode has captured the functions that its original finds by their names.
+      if isAsWritten, let function = value.function, ("::" + function.name).hasSuffix("::" + name) { continue }
       if !value.isMissing, value.code == nil { try add(value) }
     }
     try expression.forEachPart { part in

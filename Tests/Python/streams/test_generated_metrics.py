@@ -1,0 +1,75 @@
+"""A graph with generated metrics is the same graph after a restart, which builds it from its stored code."""
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from conftest import BINARY
+
+SAMPLES = Path(__file__).parents[2] / "StoredFormats/changed-graphs"
+GRAPH = """
+use scales
+k = 10
+amount = 100
+@state
+def total(x) { return cumsum(x) }
+def times(k) { return <amount * k> }
+def hidden(amount) { return <amount> }
+c = sqlCol(`amount)
+metric = sqlColAlias(METRIC, `total)
+def sales(metric) {
+  g = createStreamGraph("sales")
+  g.source("orders", `id`shop`amount, [INT, SYMBOL, INT]).reactiveStateEngine([<id>, metric]).keyedSink("totals", `id)
+  return g
+}
+def sell(id) { appendOrcaStreamTable("orders", table([id] as id, [`A] as shop, [2] as amount)); flushStreaming() }
+"""
+
+
+def run(directory: Path, script: str) -> str:
+    """The output of a script, which must give no message but those about the rows of an earlier run."""
+    (directory / "run.dos").write_text(script + "\n")
+    command = [str(BINARY), "--home", "home", "run.dos"]
+    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=100)
+    assert [line for line in done.stderr.splitlines() if "of an earlier run" not in line] == []
+    return done.stdout.strip()
+
+
+@pytest.mark.parametrize(
+    ("metric", "step"),
+    [
+        ("<total(amount)>", 2),
+        ("<cumsum(doubled(amount))>", 4),
+        ("makeCall(total, makeCall(mul, c, 1.5))", 3),
+        ("makeCall(cumsum, makeCall(in, sqlCol(`shop), `A`B))", 1),
+        ("makeCall(cumsum, makeCall(def (x) { return x + 1 }, c))", 3),
+        ("makeCall(cumsum, makeCall(add, times(2), times(3)))", 10),
+        # The captured `k` does not replace the global one, and a column hides a captured variable.
+        ("makeCall(cumsum, makeCall(add, <amount * k>, times(2)))", 24),
+        ("makeCall(cumsum, makeCall(add, hidden(5), hidden(7)))", 4),
+    ],
+)
+def test_a_graph_resumes_its_state(tmp_path: Path, metric: str, step: int) -> None:
+    (tmp_path / "modules").mkdir()
+    (tmp_path / "modules/scales.dos").write_text("module scales\ndef doubled(x) { return 2 * x }\n")
+    graph: str = GRAPH.replace("METRIC", metric)
+    submit: str = 'sales(metric).submit({"enable": true})'
+    run(tmp_path, f"{graph}{submit}; sell(1)")
+    totals: str = run(
+        tmp_path,
+        f"""{graph}startStreamGraph("sales"); sell(2); stopStreamGraph("sales"); {submit}; sell(3)
+        exec total from orca_table.totals""",
+    )
+    assert totals == f"[{step},{2 * step},{3 * step}]"
+
+
+@pytest.mark.parametrize("name", ["submitted", "loaded"])
+def test_a_graph_of_the_former_release_resumes_its_state(tmp_path: Path, name: str) -> None:
+    (tmp_path / "home").mkdir()
+    subprocess.run(["tar", "-xzC", tmp_path / "home", "-f", SAMPLES / "generated9.tar.gz"], check=True)
+    script: str = f"""{(SAMPLES / "generated.dos").read_text()}
+    startStreamGraph("{name}"); feed("{name}", 2); stopStreamGraph("{name}")
+    graph("{name}").submit({{"enable": true}}); feed("{name}", 3)
+    exec total from orca_table.{name}Out"""
+    assert run(tmp_path, script) == "[3,6,9]"
