@@ -79,7 +79,14 @@ final class StreamWatch: Sendable {
   /// - Throws: `.interrupted` after the grace period, `.memory` beyond `maxMemSize`, and what `body` throws.
   func run<Value>(_ body: () throws -> Value) throws -> Value {
     defer { withExtendedLifetime(self) {} }
-    do { return try StopFlag.watching(work.flag, body) } catch {
+    do {
+      return try StopFlag.watching(work.flag) { () throws -> Value in
+        let value: Value = try body()
+        // A kernel that cannot throw returns an incomplete result when it sees the flag.
+        try Interruption.check()
+        return value
+      }
+    } catch {
       guard Self.state.withLock({ _ in work.exceedsMemory }) else { throw error }
       throw KernelError.memory("out of memory: `maxMemSize` allows \(MemoryLimit.bytes >> 20) MB")
     }
