@@ -194,13 +194,18 @@ private struct UpsertPlan {
     try appendAdded(to: &snapshot)
     let updated: Int
     do {
-      updated = try overwrite(&snapshot, before, ignoresNull)
+      // After an interruption the appended rows are incomplete.
+      try Interruption.check()
+      // Overwritten rows cannot be restored, so the steps that can be interrupted come first: copies and the index.
+      let changed: [Int] = overwritten.pairs.isEmpty ? [] : snapshot.columns.indices.filter { !keyPlaces.contains($0) }
+      for column in changed { try RowOverwrite.prepare(&snapshot.columns[column]) }
       if !added.isEmpty {
         snapshot.index = try indexes.adding(
           keyPlaces.map { snapshot.columns[$0] }, from: before, to: before + added.count)
       } else if snapshot.index == nil {
         snapshot.index = indexes
       }
+      updated = try overwrite(changed, in: &snapshot, before, ignoresNull)
     } catch {
       snapshot.columns = snapshot.columns.map { $0.slice(0, before) }
       throw error
@@ -215,18 +220,20 @@ private struct UpsertPlan {
     snapshot.columns = try Table.grown(snapshot.columns, by: isWhole ? rows : try rows.map { try $0.gather(added) })
   }
 
-  /// A header that others hold is left to them.
-  private func overwrite(_ snapshot: inout TableSnapshot, _ before: Int, _ ignoresNull: Bool) throws -> Int {
-    // After an interruption the appended rows are incomplete.
-    try Interruption.check()
-    guard !overwritten.pairs.isEmpty else { return 0 }
-    let changed = snapshot.columns.indices.filter { !keyPlaces.contains($0) }
-    // All that can fail comes first: the copies.
-    for column in changed { try RowOverwrite.prepare(&snapshot.columns[column]) }
-    for column in changed {
-      try overwritten.write(rows[column], to: snapshot.columns[column], ignoresNull: ignoresNull)
+  /// - Parameter changed: the indices of the columns to write, which are prepared.
+  private func overwrite(
+    _ changed: [Int], in snapshot: inout TableSnapshot, _ before: Int, _ ignoresNull: Bool
+  ) throws -> Int {
+    guard !changed.isEmpty else { return 0 }
+    do {
+      for column in changed {
+        try overwritten.write(rows[column], to: snapshot.columns[column], ignoresNull: ignoresNull)
+      }
+    } catch {
+      // The index has the appended rows, which the caller removes.
+      snapshot.index = nil
+      throw error
     }
-    guard keyPlaces.count < snapshot.columns.count else { return 0 }
     return touchedCount(changed, before, ignoresNull)
   }
 
