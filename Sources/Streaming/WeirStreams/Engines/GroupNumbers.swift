@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// Groups by the values of their key columns, numbered as they come.
@@ -68,15 +69,27 @@ struct GroupNumbers {
 
   /// Writes the number of each row's group. New groups get the next numbers.
   /// - Parameter places: the indices of the key columns among those of the rows.
+  /// - Throws: `.interrupted`, `.memory`; then no group was added.
   mutating func write(
     _ rows: [Vector], at places: some RandomAccessCollection<Int>, rowCount: Int,
     into numbers: UnsafeMutablePointer<Int32>
   ) throws {
     guard let first = places.first else { return numbers.update(repeating: 0, count: rowCount) }
-    try columns[0].write(rows[first], into: numbers)
-    guard pairs.isEmpty, columns[0].count == count else {
-      return try addGroups(places.map { rows[$0] }, rowCount, numbers)
+    do {
+      try columns[0].write(rows[first], into: numbers)
+      if pairs.isEmpty, columns[0].count == count { return }
+      try addGroups(places.map { rows[$0] }, rowCount, numbers)
+    } catch {
+      try removeIncompleteGroups()
+      throw error
     }
+  }
+
+  /// Removes the groups that have a number, but no value in some of the `keys`. Later groups would get wrong keys.
+  @inline(never)
+  private mutating func removeIncompleteGroups() throws {
+    let completeCount: Int = keys.map { $0.count }.min() ?? 0
+    try keep(Array(0..<completeCount))
   }
 
   private mutating func addGroups(
@@ -113,10 +126,15 @@ struct GroupNumbers {
     guard try ids(of: keys, rowCount: count) == Array(0..<count) else { throw RunningFunction.damaged }
   }
 
-  /// Forgets all groups but these, which get the numbers from 0 on.
+  /// Forgets all groups but these, which get the numbers from 0 on. It cannot be interrupted.
+  /// - Throws: `.memory`; then nothing has changed.
   mutating func keep(_ groups: [Int]) throws {
-    let kept = try keys.map { try $0.gather(groups) }
-    self = try GroupNumbers(kept)
-    _ = try ids(of: kept, rowCount: groups.count)
+    let former: [Vector] = keys
+    self = try StopFlag.watching(nil) { () throws -> GroupNumbers in
+      let kept: [Vector] = try former.map { try $0.gather(groups) }
+      var renumbered: GroupNumbers = try GroupNumbers(kept)
+      _ = try renumbered.ids(of: kept, rowCount: groups.count)
+      return renumbered
+    }
   }
 }

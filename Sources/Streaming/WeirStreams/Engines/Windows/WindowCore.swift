@@ -286,7 +286,8 @@ final class WindowCore: SavedCore {
   private func keep(_ kept: [Int]) throws {
     try groups.keep(kept)
     windows.keep(kept)
-    for fill in fills.joined() { try fill.keep(kept) }
+    // The groups have their new numbers, so the fills must get them too.
+    try StopFlag.watching(nil) { for fill in fills.joined() { try fill.keep(kept) } }
   }
 
   // MARK: Snapshots
