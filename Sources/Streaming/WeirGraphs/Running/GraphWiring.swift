@@ -263,6 +263,19 @@ final class GraphWiring {
     return engine
   }
 
+  /// Calls a built-in that creates an engine, and keeps the engine. An interrupted call may throw after it has created
+  /// the engine. That engine is kept too, so that the failed start drops it.
+  private func createAndKeep(
+    _ name: String, of index: Int, copy: Int? = nil, _ call: () throws -> EmbeddedValue
+  ) throws -> EmbeddedValue {
+    let board: EngineBoard = EngineBoard.of(session)
+    let wasFree: Bool = !board.contains(name)
+    do { return keep(try call(), name, of: index, copy: copy) } catch {
+      if wasFree, let engine = board.ownValue(name) { _ = keep(engine, name, of: index, copy: copy) }
+      throw error
+    }
+  }
+
   private func create(_ step: GraphStep, at index: Int) throws {
     let values: StepValues = plan.values[index]
     let copies: [Int?] = plan.widths[index].map { Array(0..<$0) } ?? [nil]
@@ -273,8 +286,9 @@ final class GraphWiring {
         let name: String = name(of: step, copy: copy)
         let request: EngineRequest = EngineRequest(for: name, savingIn: directory)
         let output: EmbeddedValue = try requiredOutput(of: index, copy: copy)
-        let engine: EmbeddedValue = keep(
-          try plan.createEngine(step, values, named: name, to: output, request), name, of: index, copy: copy)
+        let engine: EmbeddedValue = try createAndKeep(name, of: index, copy: copy) {
+          try plan.createEngine(step, values, named: name, to: output, request)
+        }
         sides[0].append(sides.count == 1 ? engine : try session.apply("getLeftStream", [engine]))
         if sides.count == 2 { sides[1].append(try session.apply("getRightStream", [engine])) }
       }
@@ -334,8 +348,9 @@ final class GraphWiring {
     let key: String = try plan.values[index].strings("columnName")[0]
     let outputs: EmbeddedValue = .tuple(try copies.map { try requiredOutput(of: index, copy: $0) })
     let arguments: [EmbeddedValue] = [.text(name(of: step)), try .table(like: shape), .text(key), outputs]
-    let dispatcher: EmbeddedValue = keep(
-      try session.apply("createStreamDispatchEngine", arguments), name(of: step), of: index)
+    let dispatcher: EmbeddedValue = try createAndKeep(name(of: step), of: index) {
+      try session.apply("createStreamDispatchEngine", arguments)
+    }
     let keys: NullKeyFilter = NullKeyFilter(
       name(of: step), column: try Table.require(key, in: shape), run.deadLetters?.log)
     run.keyFilters.append(keys)

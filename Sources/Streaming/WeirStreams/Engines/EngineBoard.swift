@@ -90,6 +90,12 @@ package final class EngineBoard: SiteService, Sendable {
   /// The engine of this board alone.
   package func own(_ name: String) -> (any NamedEngine)? { engines.withLock { $0[name] } }
 
+  /// Returns a stream engine of this board alone, as a value for scripts.
+  package func ownValue(_ name: String) -> EmbeddedValue? {
+    guard let engine = own(name) as? StreamEngine else { return nil }
+    return EmbeddedValue(.engine(engine))
+  }
+
   /// - Throws: `.name` when there is none of that name.
   package func named(_ name: String) throws -> any NamedEngine {
     guard let engine = own(name) ?? outer?.own(name) else { throw EngineBoard.unknown(name) }
