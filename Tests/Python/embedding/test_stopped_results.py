@@ -1,5 +1,6 @@
 """A statement that is stopped at a random moment gives an error or the right result, and leaves no wrong value."""
 
+import contextlib
 import random
 import time
 from collections.abc import Iterator
@@ -69,3 +70,37 @@ def test_a_peek_leaves_the_states_unchanged(session: weir.Session, engine: str) 
         right = peekAppend(e, late)""")
     for _ in stop_repeatedly(session, "peekAppend(e, late)"):
         assert session.run("eqObj(peekAppend(e, late).values(), right.values())")
+
+
+def stop_at_each_stage(session: weir.Session, setup: str, statement: str) -> Iterator[None]:
+    """Runs `setup` and a statement with 20 growing time limits, and yields after each run."""
+    session.run(setup)
+    start: float = time.monotonic()
+    session.run(statement)
+    seconds: float = time.monotonic() - start
+    for step in range(1, 21):
+        session.run(setup)
+        with contextlib.suppress(weir.Interrupted):
+            session.run(statement, timeout=seconds * step / 20)
+        yield
+
+
+def test_an_upsert_is_atomic(session: weir.Session) -> None:
+    session.run("""
+        rows = table(string(1..20000) as id, take(0, 20000) as v)
+        batch = table(string(20000..70000) as id, take(1, 50001) as v)""")
+    for _ in stop_at_each_stage(session, "t = keyedTable(`id, rows.copy())", "t.append!(batch)"):
+        assert session.run("[t.size(), t.v.sum()]").to_list() in ([20000, 0], [70000, 50001])
+
+
+def test_an_engine_gives_results_under_the_right_keys(session: weir.Session) -> None:
+    session.run("""
+        rows = table(take(10:00:00.000, 20000) as t, string(1..20000) as k, take(1.0, 20000) as v)
+        late = table(10:00:01.000 10:00:02.000 as t, `new`new as k, 2.0 3.0 as v)""")
+    setup: str = """
+        try { dropStreamEngine(`e) } catch (error) {}
+        results = table(1:0, `t`k`v, [TIME, STRING, DOUBLE])
+        e = createTimeSeriesEngine(`e, 10, 10, <med(v)>, rows, results, `t, keyColumn=`k)"""
+    for _ in stop_at_each_stage(session, setup, "e.append!(rows)"):
+        session.run("e.append!(late)")
+        assert session.run("exec k from results").to_list() == ["new"]
