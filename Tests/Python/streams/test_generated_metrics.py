@@ -73,3 +73,21 @@ def test_a_graph_of_the_former_release_resumes_its_state(tmp_path: Path, name: s
     graph("{name}").submit({{"enable": true}}); feed("{name}", 3)
     exec total from orca_table.{name}Out"""
     assert run(tmp_path, script) == "[3,6,9]"
+
+
+def restarted(directory: Path, steps: str, column: str, start: str = "") -> str:
+    """A column of the results for one row before a restart, and one row after it."""
+    script: str = f"""{start}
+    c = sqlCol(`amount)
+    def sell() {{ appendOrcaStreamTable("orders", table([`A] as shop, [09:30:00] as time, [2] as amount)) }}
+    g = createStreamGraph("sales")
+    out = g.source("orders", `shop`time`amount, [SYMBOL, SECOND, INT]).{steps}.sink("totals")
+    """
+    run(directory, script + 'g.submit({"enable": true}); sell(); flushStreaming()')
+    query: str = f"exec {column} from orca_table.totals"
+    return run(directory, script + f'startStreamGraph("sales"); sell(); flushStreaming(); {query}')
+
+
+def test_a_sparse_engine_resumes_a_generated_formula(tmp_path: Path) -> None:
+    rules: str = "table([`A] as shop, [makeCall(cumsum, makeCall(mul, c, 1.5))] as formula, [`o] as outputMetricKey)"
+    assert restarted(tmp_path, f"sparseReactiveStateEngine({rules}, `shop)", "metricValue") == "[3,6]"

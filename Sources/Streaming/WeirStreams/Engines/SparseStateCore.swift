@@ -12,6 +12,8 @@ final class SparseStateCore: EngineCore, SavedStates {
     let name: String
     /// As a script has written it.
     let formula: String
+    /// The formula in snapshots before format 10, where stored metacode has variables in place of embedded values.
+    let formerFormula: String
     let code: CodeObject
   }
 
@@ -101,8 +103,8 @@ final class SparseStateCore: EngineCore, SavedStates {
 
   // MARK: States
 
-  private func identity(of rule: Rule) -> String {
-    ([rule.name, rule.formula] + rule.key.map { $0.cell.text }).joined(separator: "\n")
+  private func identity(of rule: Rule, formula: String? = nil) -> String {
+    ([rule.name, formula ?? rule.formula] + rule.key.map { $0.cell.text }).joined(separator: "\n")
   }
 
   func encode() throws -> [Vector] {
@@ -117,7 +119,10 @@ final class SparseStateCore: EngineCore, SavedStates {
     var reader = StateReader(columns)
     var saved: [String: [Vector]] = [:]
     for rule in try reader.column().literals() ?? [] { saved[rule] = try reader.group() }
-    for part in parts { try saved[identity(of: part.rule)].map(part.program.decode) }
+    for part in parts {
+      let former: String = identity(of: part.rule, formula: part.rule.formerFormula)
+      if let states = saved[identity(of: part.rule)] ?? saved[former] { try part.program.decode(states) }
+    }
   }
 
   // MARK: Rows

@@ -52,9 +52,10 @@ extension Call {
     return try (0..<rows.rowCount).map { row in
       let formula = columns[keys.count].cell(at: row).code
       let text = formula?.plainText ?? columns[keys.count].text(at: row)
+      let written: String = try formula?.asWritten().plainText ?? text
       return SparseStateCore.Rule(
         key: columns.prefix(keys.count).map { EmbeddedValue($0.cell(at: row)) },
-        name: columns[keys.count + 1].text(at: row), formula: text,
+        name: columns[keys.count + 1].text(at: row), formula: written, formerFormula: text,
         code: try formula ?? CodeObject(try session.parseMetacode(text, of: name)))
     }
   }
