@@ -91,3 +91,8 @@ def restarted(directory: Path, steps: str, column: str, start: str = "") -> str:
 def test_a_sparse_engine_resumes_a_generated_formula(tmp_path: Path) -> None:
     rules: str = "table([`A] as shop, [makeCall(cumsum, makeCall(mul, c, 1.5))] as formula, [`o] as outputMetricKey)"
     assert restarted(tmp_path, f"sparseReactiveStateEngine({rules}, `shop)", "metricValue") == "[3,6]"
+
+
+def test_an_anomaly_shows_its_condition_as_written(tmp_path: Path) -> None:
+    texts: str = restarted(tmp_path, "anomalyDetectionEngine(makeCall(gt, c, 1.5), `time)", "metric")
+    assert texts == '["gt(amount, 1.5)","gt(amount, 1.5)"]'

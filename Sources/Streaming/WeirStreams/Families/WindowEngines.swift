@@ -89,7 +89,8 @@ extension StreamCatalog {
     }
   }
   private static func anomalyCore(_ call: borrowing Call, _ shape: TableSnapshot) throws -> AnomalyCore {
-    let parts = try ConditionParts(try call.metacode("metrics"), over: shape, author: call.session)
+    let conditions: [CodeObject] = try call.metacode("metrics").map { try $0.asWritten() }
+    let parts = try ConditionParts(conditions, over: shape, author: call.session)
     let times = try WindowTimes(try call.columns("timeColumn", of: shape), of: shape)
     let descriptions =
       call.isGiven("anomalyDescription")
