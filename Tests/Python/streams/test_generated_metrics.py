@@ -96,3 +96,8 @@ def test_a_sparse_engine_resumes_a_generated_formula(tmp_path: Path) -> None:
 def test_an_anomaly_shows_its_condition_as_written(tmp_path: Path) -> None:
     texts: str = restarted(tmp_path, "anomalyDetectionEngine(makeCall(gt, c, 1.5), `time)", "metric")
     assert texts == '["gt(amount, 1.5)","gt(amount, 1.5)"]'
+
+
+def test_a_generated_column_keeps_its_name(tmp_path: Path) -> None:
+    steps: str = "reactiveStateEngine(makeCall(mul, 1.5, c)).reactiveStateEngine(<cumsum(mul_amount) as total>)"
+    assert restarted(tmp_path, steps, "total") == "[3,6]"

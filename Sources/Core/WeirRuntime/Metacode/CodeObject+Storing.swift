@@ -35,7 +35,8 @@ extension CodeObject {
     try embedding(variables.filter { Self.namesValue($0.key) })
   }
 
-  private static func namesValue(_ name: String) -> Bool {
+  /// Whether `forStoring` gives this name to an embedded value.
+  package static func namesValue(_ name: String) -> Bool {
     name.hasPrefix(valuePrefix) && Int(name.dropFirst(valuePrefix.count).prefix { $0 != "_" }) != nil
   }
 

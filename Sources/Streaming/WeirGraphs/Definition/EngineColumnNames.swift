@@ -31,13 +31,13 @@ struct EngineColumnNames {
 
   private func names(of method: StepMethod) throws -> [String] {
     let keys: [String] = try columns("keyColumn")
-    let metrics: [String] = metrics("metrics")
+    let metrics: [String] = try metrics("metrics")
     switch method.name {
     case "reactiveStateEngine": return keys + metrics
     case "dualOwnershipReactiveStateEngine":
       let first: [String] = try columns("keyColumn1")
       let second: [String] = try columns("keyColumn2").filter { !first.contains($0) }
-      return first + second + self.metrics("metrics1") + self.metrics("metrics2")
+      return try first + second + self.metrics("metrics1") + self.metrics("metrics2")
     case "narrowReactiveStateEngine":
       return keys + metrics.dropLast(try values.strings("metricNames").count) + ["metricName", "metricValue"]
     case "sparseReactiveStateEngine": return keys + (try columns("extraColumn")) + ["outputMetricKey", "metricValue"]
@@ -77,8 +77,9 @@ struct EngineColumnNames {
     return try (value?.strings() ?? []).map { name in inputs[0].columnIndex(name).map { inputs[0].names[$0] } ?? name }
   }
 
-  private func metrics(_ parameter: String) -> [String] {
-    items(parameter).flatMap(\.items).flatMap { item in
+  private func metrics(_ parameter: String) throws -> [String] {
+    let written: [SelectItem] = try items(parameter).flatMap { try $0.asWritten().items }
+    return written.flatMap { item in
       item.aliases.isEmpty ? [CodeNaming.columnName(item.expression)] : item.aliases.map(\.text)
     }
   }

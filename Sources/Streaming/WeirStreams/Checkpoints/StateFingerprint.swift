@@ -124,8 +124,23 @@ package struct StateFingerprint: Sendable {
       guard Self.inputNames.contains(name), let own = values[name], let old = stored.values[name] else {
         return values[name] != stored.values[name] && (formerValues[name] ?? values[name]) != stored.values[name]
       }
-      return !own.hasPrefix(old)
+      return !Self.columns(own, beginWith: old)
     }
+  }
+
+  /// Before format 10, a graph could name a column after the variable of an embedded value. Only its type counts.
+  private static func columns(_ own: String, beginWith stored: String) -> Bool {
+    if own.hasPrefix(stored) { return true }
+    let columns: [Substring] = own.split(separator: ",")
+    let formerColumns: [Substring] = stored.split(separator: ",")
+    guard formerColumns.count <= columns.count else { return false }
+    for (column, former) in zip(columns, formerColumns) where column != former {
+      let name: Substring = former.prefix { $0 != " " }
+      guard name.split(separator: "_").contains(where: { CodeObject.namesValue(String($0)) }),
+        column.hasSuffix(former[name.endIndex...])
+      else { return false }
+    }
+    return true
   }
 
   /// Equal values have equal texts: a scalar and a vector of one, times of any unit, and names in either case.
