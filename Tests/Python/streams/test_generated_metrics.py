@@ -101,3 +101,12 @@ def test_an_anomaly_shows_its_condition_as_written(tmp_path: Path) -> None:
 def test_a_generated_column_keeps_its_name(tmp_path: Path) -> None:
     steps: str = "reactiveStateEngine(makeCall(mul, 1.5, c)).reactiveStateEngine(<cumsum(mul_amount) as total>)"
     assert restarted(tmp_path, steps, "total") == "[3,6]"
+
+
+@pytest.mark.parametrize("piece", ["<sum(t.r)>", "sql(sqlCol(`r, sum), t, exec=true)"])
+def test_a_captured_table_does_not_replace_a_shared_one(tmp_path: Path, piece: str) -> None:
+    start: str = f"""share table([10] as r) as t
+    def piece(t) {{ return {piece} }}
+    def step(code, rows) {{ return table(take(eval(code), size(rows)) as total) }}"""
+    steps: str = "map(step{makeCall(add, <sum(t.r)>, piece(table([2] as r)))})"
+    assert restarted(tmp_path, steps, "total", start) == "[12,12]"

@@ -8,11 +8,17 @@ extension CodeObject {
   /// The code with captured variables in place of its embedded values.
   package func forStoring() throws -> CodeObject {
     var variables: CapturedVariables = variables
+    var words: NameCollector = NameCollector()
+    words.visit(content)
+    let usedNames: Set<String> = words.allNames
     let rewriter: TreeRewriter = TreeRewriter(replace: { expression in
       guard case .embedded(let object) = expression.kind, let value = object as? EmbeddedValue else { return nil }
       // A value stands for a variable where that name has another meaning in the code.
       var name: String = "\(Self.valuePrefix)\(variables.count)" + (value.variable.map { "_" + $0 } ?? "")
-      if let own = value.name, SessionContext.isIdentifier(own), variables[own] == nil { name = own }
+      if value.variable == nil, let own = value.name, SessionContext.isIdentifier(own), variables[own] == nil {
+        // The name of a table must not hide a shared table that the code also reads.
+        name = usedNames.contains(own) ? name + "_" + own : own
+      }
       variables[name] = value
       return Expression(.name(Name(name)))
     })
@@ -25,7 +31,10 @@ extension CodeObject {
     var values: CapturedVariables = [:]
     for (name, value) in variables where Self.namesValue(name) {
       guard let mark = name.firstIndex(of: "_") else { continue }
-      values[name] = EmbeddedValue(value.cell.copy(), variable: String(name[mark...].dropFirst()))
+      let variable: String = String(name[mark...].dropFirst())
+      // The name of a table qualifies its columns.
+      let isTable: Bool = value.cell.table != nil || value.cell.segmentedTable != nil
+      values[name] = EmbeddedValue(value.cell.copy(), name: isTable ? variable : nil, variable: variable)
     }
     return try embedding(values)
   }
