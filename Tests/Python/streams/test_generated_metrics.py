@@ -64,7 +64,7 @@ def test_a_graph_resumes_its_state(tmp_path: Path, metric: str, step: int) -> No
     assert totals == f"[{step},{2 * step},{3 * step}]"
 
 
-@pytest.mark.parametrize("name", ["submitted", "loaded"])
+@pytest.mark.parametrize("name", ["submitted", "loaded", "sparse", "unnamed"])
 def test_a_graph_of_the_former_release_resumes_its_state(tmp_path: Path, name: str) -> None:
     (tmp_path / "home").mkdir()
     subprocess.run(["tar", "-xzC", tmp_path / "home", "-f", SAMPLES / "generated9.tar.gz"], check=True)
