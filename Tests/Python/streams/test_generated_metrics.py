@@ -98,6 +98,14 @@ def test_an_anomaly_shows_its_condition_as_written(tmp_path: Path) -> None:
     assert texts == '["gt(amount, 1.5)","gt(amount, 1.5)"]'
 
 
+@pytest.mark.parametrize(
+    "query", ["getReactiveMetrics(`sales_e).metricCode", 'getStreamEngineStat()["NarrowReactiveStateEngine"].metrics']
+)
+def test_an_engine_shows_its_metrics_as_written(tmp_path: Path, query: str) -> None:
+    restarted(tmp_path, "narrowReactiveStateEngine(makeCall(mul, c, 1.5), `m, `shop).setEngineName(`e)", "metricValue")
+    assert run(tmp_path, f'startStreamGraph("sales"); {query}') == '["mul(amount, 1.5)"]'
+
+
 def test_a_generated_column_keeps_its_name(tmp_path: Path) -> None:
     steps: str = "reactiveStateEngine(makeCall(mul, 1.5, c)).reactiveStateEngine(<cumsum(mul_amount) as total>)"
     assert restarted(tmp_path, steps, "total") == "[3,6]"

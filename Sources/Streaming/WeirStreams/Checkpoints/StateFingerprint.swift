@@ -75,7 +75,7 @@ package struct StateFingerprint: Sendable {
       if name.hasPrefix("metrics") || name == "filter" {
         let data: MetricValues = try MetricValues(inCallsOf: call[index], of: kind, over: inputs, in: call.session)
         let suffix: String = name == "filter" ? "" : " with \(data.checksum)"
-        values[name] = try call.codeText(call[index]) { try $0.asWritten() } + suffix
+        values[name] = try call.writtenText(call[index]) + suffix
         formerValues[name] = call.codeText(call[index]) + suffix
         for (function, checksum) in data.functionChecksums {
           advisories["definition of `\(function)`"] = String(checksum)

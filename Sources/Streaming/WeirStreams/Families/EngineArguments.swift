@@ -34,7 +34,7 @@ extension Call {
     let isTimed = timing != .none ? try flag("outputElapsedMicroseconds") : false
     let output = handsOn ? EngineOutput() : try output(isTimed ? timing : .none)
     var definition = StreamEngine.Definition(name: name, kind: kind, inputs: inputs, output: output, origin: origin)
-    definition.metrics = metrics
+    definition.metrics = try texts.map { try writtenText(self[index(of: $0)]) }.joined(separator: ", ")
     definition.recipe = recipe
     for setting in kind.settings where hasParameter(setting.parameter) {
       var shown = value(of: setting)
@@ -113,7 +113,10 @@ extension Call {
   /// The text of a value; that of metacode is as it was written, without its brackets.
   func codeText(_ value: borrowing Cell) -> String { codeText(value) { $0 } }
 
-  func codeText(_ value: borrowing Cell, _ form: (CodeObject) throws -> CodeObject) rethrows -> String {
+  /// The same with the text of its original for stored metacode.
+  func writtenText(_ value: borrowing Cell) throws -> String { try codeText(value) { try $0.asWritten() } }
+
+  private func codeText(_ value: borrowing Cell, _ form: (CodeObject) throws -> CodeObject) rethrows -> String {
     if let code = value.code { return try form(code).plainText }
     guard let tuple = value.tuple else { return value.text }
     return try (0..<tuple.count).map { try codeText(tuple.cell(at: $0), form) }.joined(separator: ", ")

@@ -59,7 +59,7 @@ extension StreamCatalog {
       new.fills = try call.windowFills()
       let columns = try call.shape("newMetricsSchema")
       try call.checkMetricOrder(["newMetrics"], into: columns.names, count: columns.names.count, at: call.span)
-      try engine.add(new, text: call.codeText(call[1]), as: columns)
+      try engine.add(new, text: try call.writtenText(call[1]), as: columns)
       return .missing
     },
     Builtin("appendMsg(engine, msgBody, msgId)") { call in

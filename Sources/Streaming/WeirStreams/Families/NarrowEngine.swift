@@ -36,10 +36,11 @@ extension StreamCatalog {
     },
     Builtin("getReactiveMetrics(name)") { call in
       let metrics = try call.withNarrowCore { $0.metrics }
+      let texts: [String] = try metrics.map { try $0.code.asWritten().plainText }
       return .table(
         try Table(
           names: ["metricName", "metricCode"],
-          columns: [try StringVector(metrics.map(\.name)), try StringVector(metrics.map(\.code.plainText))]))
+          columns: [try StringVector(metrics.map(\.name)), try StringVector(texts)]))
     },
   ]
 }
