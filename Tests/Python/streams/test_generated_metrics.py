@@ -118,3 +118,20 @@ def test_a_captured_table_does_not_replace_a_shared_one(tmp_path: Path, piece: s
     def step(code, rows) {{ return table(take(eval(code), size(rows)) as total) }}"""
     steps: str = "map(step{makeCall(add, <sum(t.r)>, piece(table([2] as r)))})"
     assert restarted(tmp_path, steps, "total", start) == "[12,12]"
+
+
+@pytest.mark.parametrize(
+    ("query", "answer"),
+    [
+        ("sql(<sum(t.r) as n>, t, <k > 1>)", "n 50"),
+        ("sql(<t.r>, t, <t.k > 2>)", "r 30"),
+        ('sql(sqlCol("*"), makeCall(lj, t, t, `k), <k = 1>)', "right_r 10"),
+    ],
+)
+def test_a_stored_query_keeps_the_names_of_its_tables(tmp_path: Path, query: str, answer: str) -> None:
+    start: str = f"""def query() {{ t = table(1 2 3 as k, 10 20 30 as r); return {query} }}
+    def step(code, rows) {{
+      found = eval(code)
+      return table([found.colNames().last() + " " + concat(string(found.col(found.cols() - 1)), " ")] as answer)
+    }}"""
+    assert restarted(tmp_path, "map(step{query()})", "answer", start) == f'["{answer}","{answer}"]'

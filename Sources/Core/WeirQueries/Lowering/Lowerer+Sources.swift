@@ -83,7 +83,8 @@ extension Lowerer {
 
   /// What may stand before the columns of a table.
   package func tableName(_ expression: Expression) -> String? {
-    if let name = expression.plainName { return name }
+    // Stored code has a variable for each table that had no name.
+    if let name = expression.plainName { return CodeObject.namesValue(name) ? nil : name }
     if let table = timeSeriesTableName(expression) { return table }
     guard case .call(let callee, let arguments) = expression.kind, let callee = callee.plainName,
       let builtin = function(named: callee) as? BuiltinFunction,

@@ -15,9 +15,9 @@ extension CodeObject {
       guard case .embedded(let object) = expression.kind, let value = object as? EmbeddedValue else { return nil }
       // A value stands for a variable where that name has another meaning in the code.
       var name: String = "\(Self.valuePrefix)\(variables.count)" + (value.variable.map { "_" + $0 } ?? "")
-      if value.variable == nil, let own = value.name, SessionContext.isIdentifier(own), variables[own] == nil {
-        // The name of a table must not hide a shared table that the code also reads.
-        name = usedNames.contains(own) ? name + "_" + own : own
+      if value.variable == nil, let own = value.name, SessionContext.isIdentifier(own) {
+        // The name of a table must not hide a variable or a shared table that the code also reads.
+        name = usedNames.contains(own) || variables[own] != nil ? name + "_" + own : own
       }
       variables[name] = value
       return Expression(.name(Name(name)))
