@@ -1,3 +1,5 @@
+import WeirHost
+
 /// Rows of a batch that are written over rows of a table, where its columns lie.
 package struct RowOverwrite {
   /// In this order: of several rows for one place the last one stays.
@@ -16,6 +18,10 @@ package struct RowOverwrite {
     guard column.storage.isFixedWidth, values.storage == column.storage, values.scale == column.scale,
       !ignoresNull
     else {
+      if let lists = column as? ArrayVector {
+        // Other columns may have their new rows already, so a stop must not end this.
+        return try StopFlag.watching(nil) { try rebuild(lists, with: values, ignoresNull: ignoresNull) }
+      }
       for (place, row) in pairs where !ignoresNull || !values.isNull(at: row) {
         try column.set(place, values.cell(at: row))
       }
@@ -28,6 +34,23 @@ package struct RowOverwrite {
     case 1: copy(values, to: column, UInt8.self)
     default: copy(values, to: column, Wide.self)
     }
+  }
+
+  /// A new row moves all later rows of an array vector, so several rows are written in one pass.
+  private func rebuild(_ column: ArrayVector, with values: Vector, ignoresNull: Bool) throws {
+    let written: [(place: Int, row: Int)] = pairs.filter { !ignoresNull || !values.isNull(at: $0.row) }
+    guard written.count > 2 else {
+      for (place, row) in written { try column.set(place, values.cell(at: row)) }
+      return
+    }
+    let all: ArrayVector = try column.emptyLike(capacity: column.values.count)
+    try all.append(contentsOf: column)
+    var sources: [Int] = Array(0..<column.count)
+    for (place, row) in written {
+      sources[place] = all.count
+      try all.append(values.cell(at: row))
+    }
+    column.become(try all.gather(sources))
   }
 
   @inline(__always)
