@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -248,7 +249,10 @@ extension StreamHub {
     ending blocks: [DispatchLane.Block], of lane: DispatchLane, for origin: RowOrigin?, _ body: () throws -> Void
   ) {
     var failure: ScriptError?
-    do { try origin.acting(body) } catch { failure = ScriptError(error, at: .none) }
+    do { try origin.acting(body) } catch {
+      failure = ScriptError(error, at: .none)
+      if FailureClass(of: error) == .stop(.interruption) { noteIncompleteBatch(error, at: lane.pipelineNode) }
+    }
     for block in blocks {
       do { try block.receipt?.release() } catch { failure = failure ?? ScriptError(error, at: .none) }
     }
