@@ -72,6 +72,9 @@ final class GraphStart {
           try owner.acting { try build(plan, origin) }
         }
       }
+      // A request after the last check in `build` has cancelled the run too, which would then drop all its rows.
+      try caller.checkCancellation()
+      try removeFormerCheckpoints()
     } catch {
       do { try undo() } catch {
         caller.notify("weir: a failed start of \(entry.name) has left parts: \(ScriptError(error, at: .none).text)")
@@ -295,6 +298,9 @@ final class GraphStart {
     try run.startTimers(of: entry.name, entry.record.settings, in: session)
     run.tables = Set(entry.record.definition.tables)
     run.hub = try StreamHub.of(session)
+  }
+
+  private func removeFormerCheckpoints() throws {
     if !isSaved { try folder.remove(entry.name, .checkpoint) }
     guard isSaved, hasCommittedChange else { return }
     // The former graph cannot come back after this, and the next start tries the removal again.
