@@ -4,6 +4,7 @@ import contextlib
 import random
 import time
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
@@ -93,6 +94,14 @@ def test_an_upsert_is_atomic(session: weir.Session) -> None:
         assert session.run("[t.size(), t.v.sum()]").to_list() in ([20000, 0], [70000, 50001])
 
 
+def test_an_upsert_of_lists_is_atomic(session: weir.Session) -> None:
+    session.run("""
+        rows = table(1..5000 as id, take(0, 5000) as v, arrayVector(1..5000, take(0, 5000)) as a)
+        batch = table(5000..1 as id, take(1, 5000) as v, arrayVector((1..5000) * 2, 1..10000) as a)""")
+    for _ in stop_at_each_stage(session, "t = keyedTable(`id, rows.copy())", "t.append!(batch)"):
+        assert session.run("eqObj(t.values(), rows.values()) or eqObj(t.values(), each(reverse, batch.values()))")
+
+
 def test_an_engine_gives_results_under_the_right_keys(session: weir.Session) -> None:
     session.run("""
         rows = table(take(10:00:00.000, 20000) as t, string(1..20000) as k, take(1.0, 20000) as v)
@@ -104,3 +113,41 @@ def test_an_engine_gives_results_under_the_right_keys(session: weir.Session) -> 
     for _ in stop_at_each_stage(session, setup, "e.append!(rows)"):
         session.run("e.append!(late)")
         assert session.run("exec k from results").to_list() == ["new"]
+
+
+@pytest.mark.parametrize("mode", ["async", "sync"])
+def test_a_graph_whose_start_is_stopped_loses_no_row(tmp_path: Path, mode: str) -> None:
+    with weir.connect(home=tmp_path) as session:
+        session.run(f'setStreamingMode("{mode}")')
+        session.run("""
+            def feed(id) { appendOrcaStreamTable("ticks", table([id] as id, [`A] as k, [1] as v)) }
+            g = createStreamGraph("sums")
+            out = g.source("ticks", `id`k`v, [INT, SYMBOL, INT]).parallelize(`k, 3)
+                .reactiveStateEngine(<[id, round(cumsum(v), 1) as total]>, `k).sync().keyedSink("totals", `id)
+            g.submit({"enable": true})""")
+        seconds: float = 0.01
+        for turn in range(1, 101):
+            session.run(f'stopStreamGraph("sums"); feed({2 * turn - 1})')
+            # The limit converges on the end of the start.
+            try:
+                session.run('startStreamGraph("sums")', timeout=seconds)
+                seconds /= 1 + 1 / (1 + turn / 4)
+            except weir.Interrupted:
+                seconds *= 1 + 1 / (1 + turn / 4)
+            session.run(f"""
+                if (getStreamGraphMeta().status[0] != "running") startStreamGraph("sums")
+                feed({2 * turn}); flushStreaming()""")
+            assert session.run("exec total from orca_table.totals").to_list() == list(range(1, 2 * turn + 1))
+
+
+def test_a_start_that_runs_an_endless_function_can_be_stopped(tmp_path: Path) -> None:
+    with weir.connect(home=tmp_path) as session:
+        session.run("""
+            setStreamingMode("sync")
+            def endless(rows) { do {} while (99 in rows.v); return rows }
+            g = createStreamGraph("loop")
+            out = g.source("ticks", [`v], [INT]).map(endless).sink("results")
+            g.submit({"enable": true}); stopStreamGraph("loop"); appendOrcaStreamTable("ticks", table([99] as v))""")
+        with pytest.raises(weir.Interrupted):
+            session.run('startStreamGraph("loop")', timeout=0.3)
+        assert session.run("getStreamGraphMeta().status[0]") != "running"
