@@ -5,6 +5,7 @@ import signal
 import threading
 import time
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 
@@ -298,6 +299,32 @@ def test_an_interrupted_drop_ends_a_metric_after_a_dispatch_engine(
         thread.join()
     assert "the engine e is stopped, and 3 rows are lost" in capfd.readouterr().err
     owner.run("flushStreaming()", timeout=120)
+
+
+def test_an_interrupted_drop_leaves_the_snapshots_of_other_receivers(owner: weir.Session, tmp_path: Path) -> None:
+    entered: threading.Event = define_stuck(owner, "sleep")
+    saved: str = f'snapshotDir="{tmp_path}", snapshotIntervalInMsgCount=1'
+    owner.run(f"""
+        enableTableShareAndPersistence(streamTable(select * from ticks), `stored)
+        e = createReactiveStateEngine(`e, <stuck(price)>, ticks, {KEYED}, `sym, {saved})
+        f = createReactiveStateEngine(`f, <cumsum(price)>, ticks, {KEYED}, `sym, {saved})
+        d = createStreamDispatchEngine(`d, ticks, `sym, [e, f], "uniform")
+        subscribeTable(, `stored, `feed, -1, d, true, persistOffset=true)
+        insert into stored values {ROW}""")
+    assert entered.wait(120)
+    with owner.session() as other:
+
+        def interrupt() -> None:
+            wait_for(lambda: owner.run("size(getStreamEngineList())") == 2)
+            other.interrupt()
+
+        thread: threading.Thread = threading.Thread(target=interrupt)
+        thread.start()
+        with pytest.raises(weir.Interrupted):
+            other.run("dropStreamEngine(`e)")
+        thread.join()
+    owner.run("flushStreaming(); insert into stored values (now(), `B, 2.0); flushStreaming()", timeout=120)
+    wait_for(lambda: owner.run("getSnapshotMsgId(f)") == 1)
 
 
 @pytest.mark.parametrize(("action", "copies"), [("stopStreamGraph", ""), ("dropStreamGraph", ".parallelize(`sym, 2)")])

@@ -251,7 +251,11 @@ extension StreamHub {
     var failure: ScriptError?
     do { try origin.acting(body) } catch {
       failure = ScriptError(error, at: .none)
-      if FailureClass(of: error) == .stop(.interruption) { noteIncompleteBatch(error, at: lane.pipelineNode) }
+      // No replay needs the rows of a dropped engine.
+      let isDropped: Bool = lane.target.cell.fedEngine.map { $0.board.own($0.name) !== $0 } ?? false
+      if FailureClass(of: error) == .stop(.interruption), !isDropped {
+        noteIncompleteBatch(error, at: lane.pipelineNode)
+      }
     }
     for block in blocks {
       do { try block.receipt?.release() } catch { failure = failure ?? ScriptError(error, at: .none) }
