@@ -319,7 +319,9 @@ extension UnsafeMutablePointer<TypedInstruction> {
   @inline(never)
   fileprivate func scalarForm() -> Self {
     let site: ScalarCallSite = pointee.subject.unsafelyUnwrapped.load(as: ScalarCallSite.self)
-    return giveChecked(site.result())
+    let value: RawCell? = site.result()
+    // The nodes notice an interruption after this call, so they take over.
+    return site.state.pointee.needsAttention ? failure : giveChecked(value)
   }
 
   @inline(__always)
