@@ -113,7 +113,7 @@ extension Call {
   /// The text of a value; that of metacode is as it was written, without its brackets.
   func codeText(_ value: borrowing Cell) -> String { codeText(value) { $0 } }
 
-  /// The same with the text of its original for stored metacode.
+  /// The text of a value, in which stored metacode reads like its original.
   func writtenText(_ value: borrowing Cell) throws -> String { try codeText(value) { try $0.asWritten() } }
 
   private func codeText(_ value: borrowing Cell, _ form: (CodeObject) throws -> CodeObject) rethrows -> String {
