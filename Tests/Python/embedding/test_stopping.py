@@ -276,6 +276,21 @@ def test_dropping_an_engine_ends_its_timer(owner: weir.Session) -> None:
     wait_for(lambda: owner.run("size(results)") == 1)
 
 
+def interrupt_drop(owner: weir.Session, remaining: int) -> None:
+    """Drops the engine `e` in another session, and interrupts that while it waits for the metric."""
+    with owner.session() as other:
+
+        def interrupt() -> None:
+            wait_for(lambda: owner.run("size(getStreamEngineList())") == remaining)
+            other.interrupt()
+
+        thread: threading.Thread = threading.Thread(target=interrupt)
+        thread.start()
+        with pytest.raises(weir.Interrupted):
+            other.run("dropStreamEngine(`e)")
+        thread.join()
+
+
 @pytest.mark.parametrize("kind", ENDLESS)
 def test_an_interrupted_drop_ends_a_metric_after_a_dispatch_engine(
     owner: weir.Session, kind: str, capfd: pytest.CaptureFixture[str]
@@ -286,17 +301,7 @@ def test_an_interrupted_drop_ends_a_metric_after_a_dispatch_engine(
         d = createStreamDispatchEngine(`d, ticks, `sym, [e])
         for (i in 0:3) insert into d values {ROW}""")
     assert entered.wait(120)
-    with owner.session() as other:
-
-        def interrupt() -> None:
-            wait_for(lambda: owner.run("size(getStreamEngineList())") == 1)
-            other.interrupt()
-
-        thread: threading.Thread = threading.Thread(target=interrupt)
-        thread.start()
-        with pytest.raises(weir.Interrupted):
-            other.run("dropStreamEngine(`e)")
-        thread.join()
+    interrupt_drop(owner, remaining=1)
     assert "the engine e is stopped, and 3 rows are lost" in capfd.readouterr().err
     owner.run("flushStreaming()", timeout=120)
 
@@ -312,17 +317,7 @@ def test_an_interrupted_drop_leaves_the_snapshots_of_other_receivers(owner: weir
         subscribeTable(, `stored, `feed, -1, d, true, persistOffset=true)
         insert into stored values {ROW}""")
     assert entered.wait(120)
-    with owner.session() as other:
-
-        def interrupt() -> None:
-            wait_for(lambda: owner.run("size(getStreamEngineList())") == 2)
-            other.interrupt()
-
-        thread: threading.Thread = threading.Thread(target=interrupt)
-        thread.start()
-        with pytest.raises(weir.Interrupted):
-            other.run("dropStreamEngine(`e)")
-        thread.join()
+    interrupt_drop(owner, remaining=2)
     owner.run("flushStreaming(); insert into stored values (now(), `B, 2.0); flushStreaming()", timeout=120)
     wait_for(lambda: owner.run("getSnapshotMsgId(f)") == 1)
 
