@@ -49,6 +49,8 @@ package enum ErrorCause: Sendable, Equatable {
   case hostFunction(Int32, ThrownError? = nil)
   /// The setting `warningsAsErrors` has turned a warning into this error.
   case warning
+  /// The statement would give a wrong result or lose data. The string is the kind of mistake, such as `lost-rows`.
+  case refused(String)
 
   package enum Object: Sendable {
     case database, table, superTable, column, tag, stream, topic, view, user, function
