@@ -31,7 +31,7 @@ package final class Cancellation: @unchecked Sendable {
   private static let lent: TaskLocal<Cancellation> = TaskLocal(isInherited: true)
 
   package convenience init(isLasting: Bool = false) {
-    self.init(Cancellation.allocateFlags(), creator: nil, isLasting: isLasting)
+    self.init(RetiredFlags.take() ?? Cancellation.allocateFlags(), creator: nil, isLasting: isLasting)
   }
 
   private init(_ flags: Flags, creator: Cancellation?, isLasting: Bool) {
@@ -44,7 +44,7 @@ package final class Cancellation: @unchecked Sendable {
 
   deinit {
     MemoryWatch.remove(attention)
-    if isBorrowed { BorrowedFlags.giveBack(flag) } else { Cancellation.retire(flag) }
+    if isBorrowed { BorrowedFlags.giveBack(flag) } else { RetiredFlags.add(flag) }
   }
 
   static func allocateFlags() -> Flags {
@@ -104,21 +104,6 @@ package final class Cancellation: @unchecked Sendable {
     (UnsafeMutableRawPointer(flags) + followerOffset).assumingMemoryBound(to: Atomic<UInt>.self)
   }
 
-  /// Addresses of flags that are to be freed, oldest first.
-  private static let retired = Mutex<[UInt]>([])
-  private static let retiredMax = 64
-
-  /// Frees flags later: a request on another thread may just have read the address of its follower, and is about to
-  /// raise them. It cannot take a lock, because it may come from a signal.
-  private static func retire(_ flags: UnsafeMutablePointer<Atomic<Bool>>) {
-    let oldest = retired.withLock { retired -> UInt? in
-      retired.append(UInt(bitPattern: flags))
-      return retired.count > retiredMax ? retired.removeFirst() : nil
-    }
-    guard let oldest, let flags = UnsafeMutablePointer<Atomic<Bool>>(bitPattern: oldest) else { return }
-    UnsafeMutableRawPointer(flags).deallocate()
-  }
-
   package var isRequested: Bool { isBorrowed ? StopFlag.isRaised : flag.pointee.load(ordering: .relaxed) }
 
   package func request() {
@@ -129,7 +114,7 @@ package final class Cancellation: @unchecked Sendable {
 
   func raise() {
     Cancellation.raise(flag)
-    Cancellation.request(follower.pointee.load(ordering: .acquiring))
+    RetiredFlags.whileRaising { Cancellation.request(follower.pointee.load(ordering: .sequentiallyConsistent)) }
   }
 
   static func raise(_ flags: Flags) {
@@ -147,7 +132,7 @@ package final class Cancellation: @unchecked Sendable {
       flags[1].store(true, ordering: .releasing)
       // Sessions that call each other follow each other in a circle.
       if wasRaised { return }
-      address = follower(of: flags).pointee.load(ordering: .acquiring)
+      address = follower(of: flags).pointee.load(ordering: .sequentiallyConsistent)
     }
   }
 
@@ -166,8 +151,8 @@ package final class Cancellation: @unchecked Sendable {
     return try withExtendedLifetime(other) {
       let outer = follower.pointee.exchange(UInt(bitPattern: other.flag), ordering: .acquiringAndReleasing)
       defer {
-        follower.pointee.store(outer, ordering: .releasing)
-        if isRequested { Cancellation.request(outer) }
+        follower.pointee.store(outer, ordering: .sequentiallyConsistent)
+        if isRequested { RetiredFlags.whileRaising { Cancellation.request(outer) } }
       }
       if isRequested { other.request() }
       return try other.watching(body)
