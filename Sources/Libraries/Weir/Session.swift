@@ -117,7 +117,7 @@ public final class Session {
       if workspace == nil { release() }
     }
     do {
-      return try context.withTimeLimit {
+      return try context.withinLimits {
         try TimeLimit.watching(timeLimit, context.cancellation, on: context.host) {
           guard let caller = SessionContext.ofTask.value, caller !== context else { return try body() }
           return try caller.cancellation.whileFollowed(by: context.cancellation, body)

@@ -38,6 +38,11 @@ final class LocalFile: OpenFile {
   /// - Returns: -1, with `errno` set, after a failure.
   static func open(_ path: String, _ flags: Int32, mode: mode_t = 0o666) -> Int32 {
     let lowest = CLibrary.open(SystemName.bytes(path), flags | O_CLOEXEC, mode)
+    guard DescriptorQuota.allows(lowest) else {
+      close(lowest)
+      errno = EMFILE
+      return -1
+    }
     guard 0...2 ~= lowest else { return lowest }
     defer { close(lowest) }
     return fcntl(lowest, F_DUPFD_CLOEXEC, 3)

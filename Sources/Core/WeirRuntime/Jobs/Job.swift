@@ -115,7 +115,7 @@ package final class Job: @unchecked Sendable {
     let state: State
     do {
       try session.checkCancellation()
-      state = .done(try Parcel(try session.withTimeLimit { try request.call.run(in: session) }))
+      state = .done(try Parcel(try session.withinLimits { try request.call.run(in: session) }))
     } catch { state = .failed(ScriptError(error, at: .none)) }
     if let whenOver = request.whenOver { report(state, to: whenOver, in: session, on: board) }
     return state

@@ -82,6 +82,6 @@ private final class RemoteCodeAction: Action {
       session.policy = nil
       session.hasFunctionPolicy = false
     }
-    return try session.withTimeLimit { try body.run(frame) }
+    return try session.withinLimits { try body.run(frame) }
   }
 }

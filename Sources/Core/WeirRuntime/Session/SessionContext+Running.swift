@@ -50,7 +50,7 @@ extension SessionContext {
               try notices.actingByDefault {
                 defer { warnOfLosses() }
                 return try LossReceiver.ofTask.withValue(lossReceiver) {
-                  try cancellation.governing(lentBy: lender) { try withTimeLimit(body) }
+                  try cancellation.governing(lentBy: lender) { try withinLimits(body) }
                 }
               }
             }

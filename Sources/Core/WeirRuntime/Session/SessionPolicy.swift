@@ -102,8 +102,14 @@ extension SessionContext {
     if isRemote { throw KernelError.unsupported("a remote session cannot \(action)") }
   }
 
-  /// Runs `body` within the time limit of the policy. Inside another such run, only the outer limit counts.
-  package func withTimeLimit<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
+  /// Runs `body` within the limits that a restricting policy sets on time and on open files.
+  package func withinLimits<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
+    guard restriction != nil else { return try body() }
+    return try DescriptorQuota.enforcing { try withTimeLimit(body) }
+  }
+
+  /// Inside another such run, only the outer limit counts.
+  private func withTimeLimit<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     guard let seconds = policy?.seconds, let timer = cancellation.beginLimit(seconds: seconds, on: site.host) else {
       return try body()
     }

@@ -78,6 +78,6 @@ extension Strategy.Binding {
   func call(_ callback: Strategy.Callback, _ arguments: borrowing ArgumentSlab) throws {
     guard let function = functions[callback] else { return }
     let count: Int = min(arguments.count, function.parameters.most ?? .max)
-    try session.withTimeLimit { _ = try session.call(function, arguments.cells, count: count) }
+    try session.withinLimits { _ = try session.call(function, arguments.cells, count: count) }
   }
 }

@@ -113,7 +113,7 @@ final class HandlerRunner: @unchecked Sendable {
   private func asSubscriber<Value>(_ body: () throws -> Value) throws -> Value {
     try session.principal.acting {
       try source.require(.read)
-      return try cancellation.watching { try session.withTimeLimit(body) }
+      return try cancellation.watching { try session.withinLimits(body) }
     }
   }
 

@@ -1,0 +1,31 @@
+import CLibrary
+
+/// Keeps the scripts of a policy to the first half of the file descriptors, so that the host program has the other.
+///
+///     try DescriptorQuota.enforcing { try runUntrustedScript() }
+///
+/// The system always hands out the lowest free number. So the number of a new descriptor tells how many are in use,
+/// whoever holds them and for however long, and nothing has to be counted.
+package final class DescriptorQuota: Sendable {
+  private static let ofTask: TaskLocal<DescriptorQuota> = TaskLocal(isInherited: true)
+  private static let half: DescriptorQuota = DescriptorQuota()
+
+  /// Runs `body`, in which the quota holds for this task and the helpers of its parallel loops.
+  package static func enforcing<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
+    try ofTask.withValue(half, body)
+  }
+
+  /// Whether this task may keep a descriptor that it has just got.
+  static func allows(_ descriptor: Int32) -> Bool {
+    guard ofTask.value != nil, let limit = Resource.openFiles.limit else { return true }
+    return descriptor < Int32(clamping: limit.rlim_cur / 2)
+  }
+
+  /// Checks the quota before a library opens descriptors of its own, as for a connection.
+  package static func check(toOpen name: String) throws(HostError) {
+    guard ofTask.value != nil else { return }
+    let probe: Int32 = LocalFile.open("/dev/null", O_RDONLY)
+    guard probe >= 0 else { throw HostError.last("open", name) }
+    close(probe)
+  }
+}
