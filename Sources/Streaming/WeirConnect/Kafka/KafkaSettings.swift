@@ -57,8 +57,12 @@ struct KafkaSettings {
     for key in ["bootstrap.servers", "metadata.broker.list"] {
       for entry in values[key]?.split(whereSeparator: { $0 == "," || $0 == " " }) ?? [] {
         // An entry may begin with a protocol, as in `ssl://host`.
-        let text: String = String(entry.split(separator: "/").last ?? "")
-        guard let address = ServerAddress(text) ?? ServerAddress(text + ":9092"), !address.host.contains("@") else {
+        let scheme: Substring = entry.prefix { $0.isLetter || $0 == "_" }
+        let rest: Substring = entry.dropFirst(scheme.count)
+        let text: String = String(rest.hasPrefix("://") ? rest.dropFirst(3) : entry)
+        guard !text.contains("/"), !text.contains("@"),
+          let address = ServerAddress(text) ?? ServerAddress(text + ":9092")
+        else {
           throw KernelError.value("\"\(key)\" of `config` must list brokers as `host:port`")
         }
         try call.session.requireConnection(to: address)
