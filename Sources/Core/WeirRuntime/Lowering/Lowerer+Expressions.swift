@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -7,6 +8,8 @@ extension Lowerer {
     guard !NestingLimit.isNearStackEnd else {
       return failed(.depth, "nested too deeply for this thread", at: span, hint: "use variables for the parts")
     }
+    loweredCount += 1
+    if loweredCount > Self.unstoppedCountMax, StopFlag.isRaised { return failed(.interrupted, "interrupted", at: span) }
     if let recorder { observe(expression, scope, nil, recorder) }
     if recorder == nil {
       reportHabits(in: expression, scope.columns)

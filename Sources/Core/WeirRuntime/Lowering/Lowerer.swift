@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -62,6 +63,9 @@ package final class Lowerer {
   var keptBuiltins: [String] = []
   /// See `checkBoundValues`.
   var isCheckingBoundValues: Bool = false
+  /// The number of expressions so far. Short code ends within milliseconds, so only long code checks the stop flag.
+  var loweredCount = 0
+  static let unstoppedCountMax = 20_000
   /// See `noteTrial`.
   var triedSpan = SourceSpan.none
   /// The innermost statement or query that is being lowered; nil unless `isPortable`.
@@ -92,9 +96,12 @@ package final class Lowerer {
     return body()
   }
 
+  /// Each search reads all names, so thousands of unknown ones would take a square of time.
+  private static let hintedErrorsMax = 50
+
   /// Whether the next error is worth a search for similar names.
   func takeHint() -> Bool {
-    guard let recorder else { return true }
+    guard let recorder else { return errors.count < Self.hintedErrorsMax && !StopFlag.isRaised }
     guard !isProbing, recorder.hintsLeft > 0 else { return false }
     recorder.hintsLeft -= 1
     return true

@@ -2,6 +2,8 @@
 package enum Suggestion {
   /// The most similar name; nil when more than a third of the letters differ.
   package static func nearest(to name: String, among names: some Sequence<String>) -> String? {
+    // A comparison takes the product of both lengths, and nobody types a longer name.
+    guard name.utf8.count <= 128 else { return nil }
     let letters = lowered(name)
     // Among one or two letters there is no slip to be seen but a wrong case.
     let limit = letters.count < 3 ? 0 : max(1, letters.count / 3)
