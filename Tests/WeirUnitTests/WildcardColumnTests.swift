@@ -17,7 +17,7 @@ import WeirTables
       let written = text(["a", "b", "A", "é", "\0", "%", "%", "?"], lengthMax: 7)
       let pattern = WildcardPattern(written, ignoresCase: ignoresCase)
       let flags = try pattern.matches(each: column)
-      let expected = texts.indices.filter { pattern.matches(column.bytes(at: $0)) }
+      let expected = try texts.indices.filter { try pattern.matches(column.bytes(at: $0)) }
       #expect(texts.indices.filter { flags.cell(at: $0).isTrue } == expected, "\(written)")
       matchCount += expected.count
     }

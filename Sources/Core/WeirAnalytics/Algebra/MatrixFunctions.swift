@@ -59,7 +59,10 @@ package enum MatrixFunctions {
     var result = matrix
     for column in 0..<matrix.columns {
       let original = sqrt(matrix.column(column).reduce(0) { $0 + $1 * $1 })
-      for before in 0..<column { removeProjection(&result, column, before) }
+      for before in 0..<column {
+        try Interruption.check()
+        removeProjection(&result, column, before)
+      }
       let norm = sqrt(result.column(column).reduce(0) { $0 + $1 * $1 })
       guard norm > original * 1e-12 else { throw KernelError.value("vector set must be linearly independent") }
     }
@@ -108,7 +111,11 @@ package enum MatrixFunctions {
     try BufferPool.checkRoom(elements: columns.partialValue)
     for _ in 0..<(total.partialValue == 0 ? 0 : columnCount) {
       for column in 0..<matrix.columns {
-        for _ in 0..<rowCount { try values.append(contentsOf: matrix.column(column)) }
+        let source = matrix.column(column)
+        for copy in 0..<rowCount {
+          if copy & 63 == 0 { try Interruption.check() }
+          try values.append(contentsOf: source)
+        }
       }
     }
     return try MatrixObject(values: values, rows: rows.partialValue, columns: columns.partialValue)

@@ -45,8 +45,8 @@ package struct SingularValues: Sendable {
     }
     fixSigns()
     guard !reduced else { return }
-    left = SingularValues.completed(left)
-    right = SingularValues.completed(right.transposed).transposed
+    left = SingularValues.completed(left, columns: left.rows)
+    right = SingularValues.completed(right.transposed, columns: right.columns).transposed
   }
 
   /// - Precondition: there are at least as many rows as columns.
@@ -75,7 +75,9 @@ package struct SingularValues: Sendable {
     }
     for _ in 0..<sweepsMax {
       var isDiagonal = true
-      for p in 0..<columns { for q in (p + 1)..<columns where rotate(&work, &vectors, p, q) { isDiagonal = false } }
+      for p in 0..<columns where !StopFlag.isRaised {
+        for q in (p + 1)..<columns where rotate(&work, &vectors, p, q) { isDiagonal = false }
+      }
       if isDiagonal { break }
     }
   }
@@ -126,13 +128,13 @@ package struct SingularValues: Sendable {
   private static func fillZeroColumns(_ matrix: DenseMatrix) -> DenseMatrix {
     let filled = (0..<matrix.columns).prefix { column in matrix.column(column).contains { $0 != 0 } }.count
     guard filled < matrix.columns else { return matrix }
-    return completed(matrix.firstColumns(filled)).firstColumns(matrix.columns)
+    return completed(matrix.firstColumns(filled), columns: matrix.columns)
   }
 
-  /// The orthonormal columns of `matrix` and behind them others, as many as it has rows.
-  private static func completed(_ matrix: DenseMatrix) -> DenseMatrix {
-    guard matrix.columns < matrix.rows else { return matrix }
-    var full = QRDecomposition(matrix).orthogonal(columns: matrix.rows)
+  /// The orthonormal columns of `matrix` and after them others, `count` in all.
+  private static func completed(_ matrix: DenseMatrix, columns count: Int) -> DenseMatrix {
+    guard matrix.columns < count else { return matrix }
+    var full = QRDecomposition(matrix).orthogonal(columns: count)
     for column in 0..<matrix.columns { for row in 0..<matrix.rows { full[row, column] = matrix[row, column] } }
     return full
   }

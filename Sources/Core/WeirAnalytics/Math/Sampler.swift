@@ -1,4 +1,5 @@
 import CKernels
+import WeirHost
 import WeirTables
 
 /// Draws random numbers from a distribution.
@@ -25,7 +26,12 @@ package struct Sampler {
     // The least and the greatest probability that `open` gives.
     let (first, last) = (distribution.inverse(0x1p-53), distribution.inverse(1 - 0x1p-53))
     guard last - first < Double(count / 2) * Double(cumulativesPerSearch) else { return nil }
-    return (first, (0...Int(last - first)).map { distribution.cumulative(first + Double($0)) })
+    var sums: [Double] = []
+    for offset in 0...Int(last - first) {
+      if StopFlag.isRaised { return nil }
+      sums.append(distribution.cumulative(first + Double(offset)))
+    }
+    return (first, sums)
   }
 
   /// Draws one number.

@@ -43,6 +43,7 @@ extension Quantiles {
     let present = try Numbers.present(vector)
     var bounds: [Double] = []
     for fraction in fractions {
+      try Interruption.check()
       var values = present
       let bound = quantile(&values, fraction)
       if bound == bounds.last {
@@ -59,6 +60,7 @@ extension Quantiles {
       guard !value.isNull, let first = bounds.first, let last = bounds.last, value >= first, value <= last else {
         return nil
       }
+      if bounds.count > 1024 { try Interruption.check() }
       return max(0, (bounds.firstIndex { value <= $0 } ?? 1) - 1)
     }
   }

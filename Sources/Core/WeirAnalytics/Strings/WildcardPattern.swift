@@ -75,11 +75,21 @@ package struct WildcardPattern: Sendable {
     tailStart = tokens.lastIndex { $0 < 0 }.map { $0 + 1 } ?? 0
   }
 
-  package func matches(_ text: TextBytes) -> Bool { tokens.withUnsafeBufferPointer { matches($0, text) } }
+  /// - Throws: `.interrupted`.
+  package func matches(_ text: TextBytes) throws -> Bool {
+    try tokens.withUnsafeBufferPointer { try matches($0, text) }
+  }
+
+  package func matches(_ text: String) throws -> Bool {
+    var text = text
+    return try text.withUTF8 { try matches($0) }
+  }
 
   /// BOOL: whether each string matches; null for null.
   package func matches(each strings: StringVector) throws -> Vector {
-    let result = try tokens.withUnsafeBufferPointer { tokens in try self.flags(of: strings) { matches(tokens, $0) } }
+    let result = try tokens.withUnsafeBufferPointer { tokens in
+      try self.flags(of: strings) { try matches(tokens, $0) }
+    }
     guard strings.hasNull else { return result }
     let (references, flags) = (strings.pointer(UInt64.self), result.pointer(Int8.self))
     for row in 0..<strings.count { flags[row] = references[row] == 0 ? .null : flags[row] }
@@ -89,7 +99,7 @@ package struct WildcardPattern: Sendable {
   /// BOOL: whether each string matches. A null is the empty string, and foreign bytes are matched as they were read.
   func matches(originals strings: StringVector) throws -> Vector {
     try tokens.withUnsafeBufferPointer { tokens in
-      try flags(of: strings) { text in try TextRows.withOriginal(text) { matches(tokens, $0) } }
+      try flags(of: strings) { text in try TextRows.withOriginal(text) { try matches(tokens, $0) } }
     }
   }
 
@@ -121,7 +131,7 @@ package struct WildcardPattern: Sendable {
   /// Goes back to the last `%` only, so the time is at most the product of both lengths.
   /// - Parameter tokens: borrowed once for all rows, because threads would fight for the array's reference count.
   @inline(__always)
-  private func matches(_ tokens: UnsafeBufferPointer<Int16>, _ text: TextBytes) -> Bool {
+  private func matches(_ tokens: UnsafeBufferPointer<Int16>, _ text: TextBytes) throws -> Bool {
     if let probe, !probe.mayOccur(in: text) { return false }
     var (index, position) = (0, 0)
     // The token after the last `%`, and the offset at which it was tried.
@@ -141,6 +151,8 @@ package struct WildcardPattern: Sendable {
         if wanted == Self.any {
           retryIndex = index &+ 1
         } else if retryIndex >= 0 {
+          // Only a long attempt makes the product large.
+          if position &- retryPosition > 64 { try Interruption.check() }
           position = Self.next(text, retryPosition)
         } else {
           return false

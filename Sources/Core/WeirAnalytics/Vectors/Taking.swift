@@ -33,7 +33,9 @@ package enum Taking {
     try BufferPool.checkRoom(rowNumbers: total)
     var rows: [Int] = []
     rows.reserveCapacity(total)
-    for (row, number) in numbers.enumerated() { rows.append(contentsOf: repeatElement(row, count: number)) }
+    for (row, number) in numbers.enumerated() {
+      try Interruption.inChunks(number) { rows += repeatElement(row, count: $1 - $0) }
+    }
     return rows
   }
 
@@ -47,7 +49,9 @@ package enum Taking {
     let more = wanted % count
     var rows: [Int] = []
     rows.reserveCapacity(wanted)
-    for row in 0..<count { rows.append(contentsOf: repeatElement(row, count: each + (row < more ? 1 : 0))) }
+    for row in 0..<count {
+      try Interruption.inChunks(each + (row < more ? 1 : 0)) { rows += repeatElement(row, count: $1 - $0) }
+    }
     return rows
   }
 }

@@ -101,7 +101,9 @@ package enum ChartAverages {
 
   private static func risingWeights(_ window: Int) throws -> Vector {
     let weights = try FixedVector(.double, count: window)
-    for place in 0..<window { weights.pointer(Double.self)[place] = Double(place + 1) }
+    try Interruption.inChunks(window) { start, end in
+      for place in start..<end { weights.pointer(Double.self)[place] = Double(place + 1) }
+    }
     return weights
   }
 

@@ -61,7 +61,10 @@ package enum DistinctSoFar {
     let output = result.pointer(Double.self)
     var seen = DistinctValues()
     let measure = DistinctValues.Measure(ignoresNull: ignoresNull, isAscending: isAscending, share: share)
-    for row in 0..<numbers.count { output[row] = seen.step(input[row], measure) }
+    for row in 0..<numbers.count {
+      try Interruption.check(atRow: row)
+      output[row] = seen.step(input[row], measure)
+    }
     return share == nil ? try result.cast(to: .int) : result
   }
 

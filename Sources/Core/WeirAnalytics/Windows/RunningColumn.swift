@@ -11,7 +11,8 @@ enum RunningColumn {
     let result = try FixedVector(.double, count: numbers.count)
     let output = result.pointer(Double.self)
     var state = initial
-    try Interruption.inChunks(numbers.count) { start, end in
+    // A step may read its whole window.
+    try Interruption.inChunks(numbers.count, of: 256) { start, end in
       var row = start
       while row < end {
         output[row] = state.step(input[row])

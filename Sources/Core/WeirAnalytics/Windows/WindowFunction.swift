@@ -28,8 +28,8 @@ package struct WindowFunction: Sendable {
       let result = try FixedVector(.double, count: values.count)
       let output = result.pointer(Double.self)
       for row in 0..<values.count {
-        try Interruption.check(atRow: row)
         let range = present.range(extent.start(row)...row)
+        try Interruption.check(atRow: row, steps: range.count)
         let isComplete = row >= extent.firstRow && range.count >= extent.least
         output[row] = isComplete ? present.withValues(range, value) : .null
       }

@@ -17,7 +17,7 @@ package enum WindowIndices {
     var window = try TopNWindow(
       numbers, ascending: isAscending, size: .rows(top), ties: prefersLatest ? .latest : .oldest, isCumulative: false)
     return try lists(count: numbers.count, capacity: top, isFixed: isFixed) { row in
-      let best = window.advance(to: row, from: max(0, row - length + 1))
+      let best = try window.advance(to: row, from: max(0, row - length + 1))
       guard prefersLatest else { return Array(best) }
       // The choice among equals may prefer the latest; they stand in the order of the rows all the same.
       return best.sortedInline { left, right in
@@ -27,12 +27,14 @@ package enum WindowIndices {
     }
   }
 
-  private static func lists(count: Int, capacity: Int, isFixed: Bool, _ rows: (Int) -> [Int]) throws -> ArrayVector {
+  private static func lists(
+    count: Int, capacity: Int, isFixed: Bool, _ rows: (Int) throws -> [Int]
+  ) throws -> ArrayVector {
     let values = try FixedVector(.int, count: 0, capacity: isFixed ? count * min(capacity, max(count, 1)) : 0)
     var offsets = [0]
     for row in 0..<count {
-      try Interruption.check(atRow: row)
-      let list = rows(row)
+      try Interruption.check(atRow: row, steps: capacity)
+      let list = try rows(row)
       if isFixed { for _ in list.count..<max(capacity, list.count) { try values.append(.null(.int)) } }
       for index in list { try values.append(.int(index)) }
       offsets.append(values.count)
@@ -45,8 +47,8 @@ package enum WindowIndices {
     let flat = try values.emptyLike(capacity: values.count)
     var offsets = [0]
     for row in 0..<values.count {
-      try Interruption.check(atRow: row)
       let start = extent.start(row)
+      try Interruption.check(atRow: row, steps: row - start)
       try flat.append(contentsOf: values.slice(start, row - start + 1))
       offsets.append(flat.count)
     }

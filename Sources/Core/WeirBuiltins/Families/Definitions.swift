@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirTables
 
@@ -5,10 +6,8 @@ import WeirTables
 extension StandardCatalog {
   static let definitions: [Builtin] = [
     Builtin("defs([X])") { call in
-      let pattern = call.has(0) ? Array(try call.string(0).utf8) : nil
-      let names = Set(call.session.definedFunctionNames).sorted().filter { name in
-        pattern.map { Wildcards.match($0, Array(name.utf8)) } ?? true
-      }
+      let pattern = call.has(0) ? WildcardPattern(try call.string(0), ignoresCase: false) : nil
+      let names = try Set(call.session.definedFunctionNames).sorted().filter { try pattern?.matches($0) ?? true }
       return .table(try functionTable(names, call.session))
     },
     Builtin("syntax(X)") { call in
@@ -142,30 +141,5 @@ private struct ObjectListing {
       values.append(empty)
     }
     return try Table(names: titles, columns: values)
-  }
-}
-
-/// Patterns where `%` stands for any text and `?` for one character.
-package enum Wildcards {
-  package static func match(_ pattern: [UInt8], _ text: [UInt8]) -> Bool {
-    var (place, position) = (0, 0)
-    // Where the last `%` stands and how much text it has taken, to go back to.
-    var star: (place: Int, position: Int)?
-    while position < text.count {
-      if place < pattern.count, pattern[place] == UInt8(ascii: "%") {
-        star = (place, position)
-        place += 1
-      } else if place < pattern.count, pattern[place] == UInt8(ascii: "?") || pattern[place] == text[position] {
-        place += 1
-        position += 1
-      } else if let last = star {
-        star = (last.place, last.position + 1)
-        place = last.place + 1
-        position = last.position + 1
-      } else {
-        return false
-      }
-    }
-    return pattern[place...].allSatisfy { $0 == UInt8(ascii: "%") }
   }
 }

@@ -96,10 +96,7 @@ extension StandardCatalog {
 private enum FileListing {
   static func table(_ directory: String, _ pattern: String, _ disk: any Disk) throws -> Table {
     let like = WildcardPattern(pattern, ignoresCase: true)
-    let names = try disk.list(directory).filter { name in
-      var name = name
-      return name.withUTF8 { like.matches($0) }
-    }
+    let names = try disk.list(directory).filter { try like.matches($0) }
     let isDirectory = try FixedVector(.bool, count: names.count)
     let sizes = try FixedVector(.long, count: names.count)
     let modified = try FixedVector(.timestamp, count: names.count)

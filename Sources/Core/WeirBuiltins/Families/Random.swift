@@ -51,7 +51,8 @@ extension StandardCatalog {
   static func fill(_ session: SessionContext, _ sampler: Sampler, _ count: Int) throws -> Vector {
     let result = try FixedVector(.double, count: count)
     let target = result.pointer(Double.self)
-    try Interruption.inChunks(count) { start, end in
+    // One draw may search a distribution for milliseconds.
+    try Interruption.inChunks(count, of: 64) { start, end in
       for row in start..<end { target[row] = sampler.next(&session.random) }
     }
     return result

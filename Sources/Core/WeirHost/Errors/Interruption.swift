@@ -27,10 +27,19 @@ public enum Interruption {
     if row & 1023 == 0 { try check() }
   }
 
+  /// For loops in which a row may cost much, as when it reads its whole window: checks at each costly row too.
+  /// - Parameter steps: about how many elements the row reads.
+  @inlinable @inline(__always)
+  package static func check(atRow row: Int, steps: Int) throws {
+    if row & 1023 == 0 || steps > 256 { try check() }
+  }
+
   /// Calls `body` with the bounds of each chunk of `0..<count`.
   /// - Throws: `.interrupted`, and what `body` throws.
   @inlinable @inline(__always)
-  package static func inChunks(_ count: Int, _ body: (_ start: Int, _ end: Int) throws -> Void) throws {
+  package static func inChunks(
+    _ count: Int, of chunkRows: Int = chunkRows, _ body: (_ start: Int, _ end: Int) throws -> Void
+  ) throws {
     var start = 0
     while start < count {
       try check()

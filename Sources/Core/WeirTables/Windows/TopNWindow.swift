@@ -1,3 +1,5 @@
+import WeirHost
+
 /// Which of several equal rows at the border of the first `top` rows are taken.
 package enum TopNTies: String, Sendable {
   case oldest, latest, all
@@ -48,7 +50,9 @@ package struct TopNWindow {
   }
 
   /// Adds `row`, drops the rows before `start`, and gives the taken rows.
-  package mutating func advance(to row: Int, from newStart: Int) -> ArraySlice<Int> {
+  /// - Throws: `.interrupted`.
+  package mutating func advance(to row: Int, from newStart: Int) throws -> ArraySlice<Int> {
+    try Interruption.check(atRow: row, steps: sorted.count)
     while start < newStart {
       if !isNull[start] { sorted.remove(at: position(of: start)) }
       start += 1
@@ -191,7 +195,7 @@ package struct TopNKernel: Sendable {
     let result = try FixedVector(.double, count: sorting.count)
     let target = result.pointer(Double.self)
     for row in 0..<sorting.count {
-      let taken = window.advance(to: row, from: starts(row))
+      let taken = try window.advance(to: row, from: starts(row))
       target[row] = row >= first ? aggregate.value(taken, pointers) : .null
     }
     return try withExtendedLifetime(doubles) {
@@ -206,7 +210,7 @@ package struct TopNKernel: Sendable {
     let (source, target) = (longs.pointer(Int64.self), sums.pointer(Int64.self))
     var window = try window(sorting)
     for row in 0..<sorting.count {
-      let taken = window.advance(to: row, from: starts(row))
+      let taken = try window.advance(to: row, from: starts(row))
       var sum: Int64?
       if row >= first { for index in taken where !source[index].isNull { sum = (sum ?? 0) &+ source[index] } }
       target[row] = sum ?? .null
@@ -220,7 +224,7 @@ package struct TopNKernel: Sendable {
     let target = sums.pointer(Int128.self)
     var window = try window(sorting)
     for row in 0..<sorting.count {
-      let taken = window.advance(to: row, from: starts(row))
+      let taken = try window.advance(to: row, from: starts(row))
       var sum: Int128?
       for index in taken where row >= first {
         guard let value = DecimalElements.unscaled(values, index) else { continue }
@@ -243,7 +247,7 @@ package struct TopNKernel: Sendable {
     guard case .rows = size else { throw KernelError.unsupported("a share of all rows so far does not run along rows") }
     var window = try window(sorting)
     var taken: [Int] = []
-    for row in 0..<sorting.count { taken = Array(window.advance(to: row, from: 0)) }
+    for row in 0..<sorting.count { taken = Array(try window.advance(to: row, from: 0)) }
     return taken.sorted()
   }
 }

@@ -88,8 +88,7 @@ enum BackupCall {
     let like = WildcardPattern(pattern, ignoresCase: false)
     let name = backup.directory.split(separator: "/").last.map(String.init) ?? ""
     return try backup.partitions(of: table).filter { partition in
-      var texts = ["/" + name + "/" + partition.path, "/" + partition.path]
-      return texts.indices.contains { index in texts[index].withUTF8 { like.matches($0) } }
+      try like.matches("/" + name + "/" + partition.path) || like.matches("/" + partition.path)
     }
   }
 

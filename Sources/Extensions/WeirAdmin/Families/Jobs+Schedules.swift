@@ -1,4 +1,4 @@
-import WeirBuiltins
+import WeirAnalytics
 import WeirRuntime
 import WeirTables
 
@@ -9,9 +9,9 @@ extension AdminCatalog {
       "scheduleJob(jobId, [jobDesc], jobFunc, scheduleTime, startDate, endDate, frequency, [days], [onComplete], [priority=4], [parallelism=2])",
       body: scheduleJob),
     Builtin("getScheduledJobs([jobIdPattern])") { call in
-      let pattern = Array(try call.string(0, default: "%").utf8)
+      let pattern = WildcardPattern(try call.string(0, default: "%"), ignoresCase: false)
       let visible = call.session.site.schedules.all.filter(\.request.isOfCaller)
-      return .table(try scheduleTable(visible.filter { Wildcards.match(pattern, Array($0.id.utf8)) }))
+      return .table(try scheduleTable(visible.filter { try pattern.matches($0.id) }))
     },
     Builtin("deleteScheduledJob(jobId)") { call in
       let (id, schedules) = (try call.string(0), call.session.site.schedules)

@@ -1,5 +1,6 @@
 import WeirAnalytics
 import WeirBuiltins
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -10,21 +11,26 @@ extension ScienceCatalog {
     Builtin("polyPredict(model, X)", aliases: ["poly1d"]) { call in
       guard call[0].dictionary != nil else { return try polynomialValues(call, at: 1, coefficients: 0) }
       let coefficients = try modelNumbers(call, "z")
-      return try evaluated(call, 1) { horner(coefficients, $0) }
+      return try horner(coefficients, call, at: 1)
     }.takingRowByRow(1),
     Builtin("polyFit(X, Y, n, [mode=0])", body: polynomialFit),
   ]
 
   private static let degreeMax = 1000
 
-  private static func horner(_ coefficients: [Double], _ place: Double) -> Double {
-    coefficients.reversed().reduce(0) { $0 * place + $1 }
+  private static func horner(_ coefficients: [Double], _ call: borrowing Call, at index: Int) throws -> Cell {
+    let isLong = coefficients.count > 256
+    let values = try evaluated(call, index) { place in
+      isLong && StopFlag.isRaised ? .nan : coefficients.reversed().reduce(0) { $0 * place + $1 }
+    }
+    try Interruption.check()
+    return values
   }
 
   private static func polynomialValues(_ call: borrowing Call, at place: Int, coefficients index: Int) throws -> Cell {
     let coefficients = try numbers(call, index)
     guard !coefficients.contains(where: \.isNull) else { throw call.invalid(index, "must not contain a null") }
-    let result = try evaluated(call, place) { horner(coefficients, $0) }
+    let result = try horner(coefficients, call, at: place)
     // Whole numbers stay whole.
     let isWhole = call[0].elementType.category == .integral && call[1].elementType.category == .integral
     return isWhole ? try result.cast(to: .long) : result

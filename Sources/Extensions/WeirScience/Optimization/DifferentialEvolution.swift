@@ -24,8 +24,12 @@ package enum DifferentialEvolution {
     _ objective: Objective, bounds: [ClosedRange<Double>], start: [Double]?, _ settings: Settings,
     _ random: inout SeededRandom
   ) throws -> Minimum {
-    let count = max(settings.populationFactor * bounds.count { $0.lowerBound < $0.upperBound }, 5)
-    var points = population(count, bounds, &random)
+    let freeCount = bounds.count { $0.lowerBound < $0.upperBound }
+    // Each point is an array of its own, with a header and room to grow.
+    try BufferPool.checkRoom(
+      rows: settings.populationFactor, columns: freeCount, bytesEach: 16 * bounds.count + 64)
+    let count = max(settings.populationFactor * freeCount, 5)
+    var points = try population(count, bounds, &random)
     if let start { points[0] = start }
     var values = try points.map { try objective($0) }
     var result = Minimum(point: [], value: 0)
@@ -68,13 +72,18 @@ package enum DifferentialEvolution {
   private static func population(
     _ count: Int, _ bounds: [ClosedRange<Double>], _ random: inout SeededRandom
   )
-    -> [[Double]]
+    throws -> [[Double]]
   {
     var points = [[Double]](repeating: [], count: count)
     for bound in bounds {
       var parts = Array(0..<count)
-      parts.shuffle(using: &random)
+      // These are the draws of `shuffle(using:)`, which cannot be stopped.
+      for index in 0..<count - 1 {
+        try Interruption.check(atRow: index)
+        parts.swapAt(index, index + Int.random(in: 0..<count - index, using: &random))
+      }
       for index in points.indices {
+        try Interruption.check(atRow: index)
         points[index].append(
           bound.lowerBound + (bound.upperBound - bound.lowerBound) * (Double(parts[index]) + random.nextUnit())
             / Double(count))

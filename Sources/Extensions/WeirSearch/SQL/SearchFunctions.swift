@@ -116,7 +116,7 @@ enum SearchFunctions {
     // LIKE.
     Builtin("fits(X, pattern)") { call in
       let pattern = WildcardPattern(try call.string(1), ignoresCase: false, single: UInt8(ascii: "_"))
-      return try test(call) { pattern.matches($0) }
+      return try test(call) { try pattern.matches($0) }
     },
     // Whether a list has one of the values.
     Builtin("holds(X, values)") { call in
@@ -164,13 +164,13 @@ enum SearchFunctions {
   }
 
   /// Tests each string of the first argument.
-  private static func test(_ call: borrowing Call, _ holds: (TextBytes) -> Bool) throws -> Cell {
-    if let text = call[0].stringValue { return .bool(text.withSearchBytes { holds($0.unmarked) }) }
+  private static func test(_ call: borrowing Call, _ holds: (TextBytes) throws -> Bool) throws -> Cell {
+    if let text = call[0].stringValue { return .bool(try text.withSearchBytes { try holds($0.unmarked) }) }
     guard let strings = call[0].vector as? StringVector else { throw call.expected(0, "strings") }
     let result = try FixedVector(.bool, count: strings.count)
     for row in 0..<strings.count {
       try Interruption.check(atRow: row)
-      result.pointer(Int8.self)[row] = holds(strings.bytes(at: row).unmarked) ? 1 : 0
+      result.pointer(Int8.self)[row] = try holds(strings.bytes(at: row).unmarked) ? 1 : 0
     }
     return .vector(result)
   }

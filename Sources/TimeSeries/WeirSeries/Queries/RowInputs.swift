@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -28,6 +29,8 @@ struct RowInputs {
   private let caller: ScriptCaller?
   private let isLegacy: Bool
   private var identities: [Identity?] = []
+  /// The indices of the inputs with each key.
+  private var indices: [ExpressionKey: [Int]] = [:]
   private(set) var expressions: [VectorExpression] = []
   private(set) var layout = SavedRowLayout()
 
@@ -50,11 +53,12 @@ struct RowInputs {
     } else if try isPlain || names.isVolatile(written) {
       own.location = written.span
     }
-    let similar = identities.indices.filter { identities[$0]?.role == role && identities[$0]?.label == own.label }
-    if let known = similar.first(where: { identities[$0]?.key == own.key && identities[$0]?.location == own.location })
-    {
+    func isSimilar(_ index: Int) -> Bool { identities[index]?.role == role && identities[index]?.label == own.label }
+    try Interruption.check()
+    if let known = indices[own.key]?.first(where: { isSimilar($0) && identities[$0]?.location == own.location }) {
       return known
     }
+    let similar = isLegacy ? identities.indices.filter(isSimilar) : []
     let bound = try bind()
     if isLegacy, let twin = similar.first {
       caller?.noteCollision(of: written)
@@ -67,6 +71,7 @@ struct RowInputs {
     {
       layout.add(expressions.count, .word(bound.type.form.nullWord))
     }
+    indices[own.key, default: []].append(identities.count)
     identities.append(own)
     expressions.append(bound)
     return expressions.count - 1

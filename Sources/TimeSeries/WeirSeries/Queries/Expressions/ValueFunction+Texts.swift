@@ -55,7 +55,7 @@ extension ValueFunction {
     "mask_partial": partialMask, "regexp_extract": extraction, "find_in_set": inSet(nil),
     "like_in_set": inSet { written in
       let pattern = WildcardPattern(like: written)
-      return { $0.isASCII ? pattern.matches($0) : pattern.matches(lowering: $0.string) }
+      return { try $0.isASCII ? pattern.matches($0) : pattern.matches(lowering: $0.string) }
     },
     "regexp_in_set": inSet { pattern in { text in try RegexMatcher.with(pattern) { try $0.occurs(inBytes: text) } } },
   ]

@@ -48,5 +48,5 @@ extension WildcardPattern {
     self.init(pattern.lowercased(), ignoresCase: true, single: UInt8(ascii: "_"), escape: UInt8(ascii: "\\"))
   }
 
-  func matches(lowering text: String) -> Bool { text.lowercased().withBytes { matches($0) } }
+  func matches(lowering text: String) throws -> Bool { try matches(text.lowercased()) }
 }

@@ -252,7 +252,7 @@ extension StatementRun {
   }
 
   /// Whether a name fits the `like` of a statement.
-  private func matcher(of show: ShowStatement) throws -> (String) -> Bool {
+  private func matcher(of show: ShowStatement) throws -> (String) throws -> Bool {
     guard let pattern = show.pattern,
       case .text(let text) = try context(.milliseconds).constants.bind(pattern).scalar(now: 0)
     else { return { _ in true } }
@@ -261,7 +261,7 @@ extension StatementRun {
 
   private func views(_ views: [SeriesView], _ show: ShowStatement) throws -> Cell {
     let (schema, matches) = (InformationSchema(site, context(.milliseconds)), try matcher(of: show))
-    let content = schema.views(views.filter { matches($0.name) })
+    let content = schema.views(try views.filter { try matches($0.name) })
     return .table(try schema.shown(InformationSchema.arranged(content, as: "ins_views")))
   }
 
