@@ -417,7 +417,8 @@ class Session:
             self._callers.discard(thread)
         try:
             if not is_done:
-                raise Interrupted("a Python function is still running", "interrupted")
+                work = "a Python function" if self._functions.is_running(everywhere=False) else "the script"
+                raise Interrupted(f"{work} is still running", "interrupted")
             return task.finish()
         except Error as error:
             if not (is_late and isinstance(error, Interrupted)):
