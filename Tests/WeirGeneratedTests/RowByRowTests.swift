@@ -138,7 +138,8 @@ private struct RowTrial {
       guard part.count == end - start else { return .different("\(end - start) rows have \(part.count) values") }
       for row in start..<end {
         let (value, expected) = (
-          ConsoleDisplay.text(part.cell(at: row - start)), ConsoleDisplay.text(whole.cell(at: row))
+          ValueWalk.textOrReason { try ConsoleDisplay.text(part.cell(at: row - start)) },
+          ValueWalk.textOrReason { try ConsoleDisplay.text(whole.cell(at: row)) }
         )
         if value != expected { return .different("\(value) instead of \(expected) in row \(row)") }
       }
@@ -157,8 +158,8 @@ private struct RowTrial {
     else { return .different("the long result has another length or type") }
     let middle = positions.count / 2
     for row in [0..<count, middle - count..<middle + count, positions.count - count..<positions.count].joined() {
-      let value = ConsoleDisplay.text(long.cell(at: row))
-      let expected = ConsoleDisplay.text(short.cell(at: row % count))
+      let value = try ConsoleDisplay.text(long.cell(at: row))
+      let expected = try ConsoleDisplay.text(short.cell(at: row % count))
       if value != expected { return .different("\(value) instead of \(expected) in row \(row)") }
     }
     return .same

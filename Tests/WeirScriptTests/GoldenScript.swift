@@ -180,7 +180,7 @@ final class Player {
 private final class ShownLines: OutputSink {
   var lines: [String] = []
 
-  func show(_ value: borrowing Cell, in session: SessionContext) { add(ConsoleDisplay.text(value)) }
+  func show(_ value: borrowing Cell, in session: SessionContext) throws { add(try ConsoleDisplay.text(value)) }
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) { add(text) }
 
   private func add(_ text: String) {

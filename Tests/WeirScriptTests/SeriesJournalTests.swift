@@ -87,7 +87,9 @@ import WeirTables
 
   private final class Shown: OutputSink {
     var texts: [String] = []
-    func show(_ value: borrowing Cell, in session: SessionContext) { texts.append(ConsoleDisplay.text(value)) }
+    func show(_ value: borrowing Cell, in session: SessionContext) throws {
+      texts.append(try ConsoleDisplay.text(value))
+    }
     func print(_ text: String, value: borrowing Cell, in session: SessionContext) {}
   }
 

@@ -45,9 +45,9 @@ import WeirWire
   private static func int(_ number: Int) -> [UInt8] { withUnsafeBytes(of: Int32(number).littleEndian, Array.init) }
 
   @Test(arguments: WireVector.all, [1, Int.max]) func recordedBytesDecode(vector: WireVector, chunkBytes: Int) throws {
-    let decoded = JSONDisplay.value(try Self.decode(WireBytes(vector.bytes, chunkBytes: chunkBytes)))
+    let decoded = try JSONDisplay.value(try Self.decode(WireBytes(vector.bytes, chunkBytes: chunkBytes)))
     // No script gives a SYMBOL scalar.
-    let expected = JSONDisplay.value(
+    let expected = try JSONDisplay.value(
       vector.description == "sym" ? .literal("sym", .symbol) : try Self.value(vector.script))
     #expect(decoded == expected)
   }
@@ -98,7 +98,7 @@ import WeirWire
     for (old, new) in zip(before.columns, after.columns) {
       #expect(old.type == new.type && old.scale == new.scale && old.storage == new.storage)
       let sample = Array(stride(from: 0, to: rows, by: 97)) + [rows - 1]
-      #expect(JSONDisplay.value(.vector(try old.gather(sample))) == JSONDisplay.value(.vector(try new.gather(sample))))
+      #expect(try JSONDisplay.value(.vector(old.gather(sample))) == JSONDisplay.value(.vector(new.gather(sample))))
     }
     // A single symbol is sent without its large dictionary, and comes back with a small one.
     let again = try Self.encode(decoded, isBigEndian: isBigEndian)
@@ -117,7 +117,7 @@ import WeirWire
   {
     let value = try Self.value(script)
     let decoded = try Self.decode(WireBytes(try Self.encode(value, isBigEndian: isBigEndian)), isBigEndian: isBigEndian)
-    let isSame = JSONDisplay.value(decoded) == JSONDisplay.value(value)
+    let isSame = try JSONDisplay.value(decoded) == JSONDisplay.value(value)
     #expect(isSame)
   }
 
@@ -136,7 +136,7 @@ import WeirWire
         bytes[Int(random.next(below: UInt64(bytes.count)))] = edges[Int(random.next(below: 8))]
       }
       let meter = Meter(bytes, chunkBytes: 7)
-      do { _ = JSONDisplay.value(try Self.decode(meter, limit: 1 << 16)) } catch {
+      do { _ = try JSONDisplay.value(try Self.decode(meter, limit: 1 << 16)) } catch {
         #expect(error as? KernelError != nil)
       }
       #expect(meter.reserved < 1 << 20)

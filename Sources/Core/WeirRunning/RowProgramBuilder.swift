@@ -209,7 +209,7 @@ package final class RowProgramBuilder {
     if value.isScalar { return value.copy() }
     guard let vector = value.vector else { return nil }
     if vector.count == TrialRows.count { return .vector(vector.slice(0, 0)) }
-    guard let tuple = value.tuple else { return nil }
+    guard let tuple = value.tuple, (try? ValueWalk.check()) != nil else { return nil }
     let members = AnyVector(capacity: tuple.count)
     for index in 0..<tuple.count {
       guard let member = withoutRows(tuple.cell(at: index)) else { return nil }

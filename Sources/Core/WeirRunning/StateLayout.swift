@@ -20,7 +20,9 @@ struct StateLayout {
 
   /// The text of a parameter. Tables, dictionaries and the functions of scripts may change without a new layout.
   static func text(of value: borrowing Cell) -> String {
-    if let partial = value.function as? PartialFunction, partial.target is BuiltinFunction {
+    if let partial = value.function as? PartialFunction, partial.target is BuiltinFunction,
+      (try? ValueWalk.check()) != nil
+    {
       let arguments: [String] = partial.boundValues().map { $0.cell.isMissing ? "" : text(of: $0.cell) }
       return "\(partial.target.name){\(arguments.joined(separator: ", "))}"
     }

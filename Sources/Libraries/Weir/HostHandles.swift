@@ -72,7 +72,7 @@ final class HostHandles: SiteService, @unchecked Sendable {
   private static func replacing(
     among members: AnyVector, _ replace: (EmbeddedValue) throws -> EmbeddedValue?
   ) throws -> AnyVector? {
-    guard !NestingLimit.isNearStackEnd else { return nil }
+    try ValueWalk.check()
     var replaced: [Int: EmbeddedValue] = [:]
     for index in 0..<members.count {
       if let new = try members.withCell(index, { try replacing(in: $0, replace) }) { replaced[index] = new }

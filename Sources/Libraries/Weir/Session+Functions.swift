@@ -68,7 +68,9 @@ package enum HostFunction {
     }
     return .ofHost(signature, []) { call in
       try call.session.checkUserFunction()
-      let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy(), from: call.session) : nil }
+      let arguments = try (0..<call.count).map { index -> Value? in
+        call.has(index) ? Value(try call[index].deepCopy(), from: call.session) : nil
+      }
       let span = call.span
       do {
         let result = try body(arguments)

@@ -11,13 +11,13 @@ extension Session {
   public subscript(variable: String) -> Value? {
     get {
       guard let value = context.globals.value(variable) ?? context.shared.value(variable) else { return nil }
-      return Value(value.deepCopy(), from: context)
+      return Value(value.deepCopyIfPossible(), from: context)
     }
     set {
       guard let newValue else { return context.globals.remove(variable) }
       // A setter cannot throw the error that a warning may be.
       do { try context.admit(newValue.caveats) } catch { context.site.notifyOnce(["\(error)"]) }
-      context.globals.set(variable, newValue.cell.deepCopy())
+      context.globals.set(variable, newValue.cell.deepCopyIfPossible())
     }
   }
 

@@ -186,11 +186,11 @@ private final class LastValueSink: OutputSink, OriginObserver {
 
   init(output: @escaping (String) -> Void) { self.output = output }
 
-  func show(_ value: borrowing Cell, in session: SessionContext) {
+  func show(_ value: borrowing Cell, in session: SessionContext) throws {
     passOn()
     let isTemporary = value.isHeap && !value.isSharedObject
     let origins = selected.origins(of: value, in: session)
-    values.last = Value(value.copyForHost(isTemporary: isTemporary), from: session, origins: origins)
+    values.last = Value(try value.copyForHost(isTemporary: isTemporary), from: session, origins: origins)
     values.statementsSinceLast = 0
   }
 

@@ -57,7 +57,7 @@ extension Value {
   public init(dictionary members: [(String, Value)]) throws {
     let dictionary = try WeirError.catching {
       let values = AnyVector(capacity: members.count)
-      for member in members { values.push(member.1.heldCell.deepCopy()) }
+      for member in members { values.push(try member.1.heldCell.deepCopy()) }
       return try DictionaryObject(keys: try StringVector(members.map(\.0)), values: values, isOrdered: true)
     }
     self.init(Cell.dictionary(dictionary))

@@ -135,7 +135,7 @@ extension Value {
   /// A tuple: a vector of values of any form and type.
   public init(tuple members: [Value]) {
     let tuple = AnyVector(capacity: members.count)
-    for member in members { tuple.push(member.heldCell.deepCopy()) }
+    for member in members { tuple.push(member.heldCell.deepCopyIfPossible()) }
     self.init(Cell.vector(tuple))
     caveats = Caveats(of: members)
   }

@@ -109,9 +109,9 @@ public struct Value: CustomStringConvertible {
   /// The console text; long values are shortened. Of a partitioned table it names the kind.
   public var description: String {
     let content = inspected
-    return content.segmentedTable?.typeName ?? ConsoleDisplay.text(content)
+    return content.segmentedTable?.typeName ?? ValueWalk.textOrReason { try ConsoleDisplay.text(content) }
   }
 
   /// The machine-readable form: one line of JSON with the complete value.
-  public var json: String { JSONDisplay.value(inspected) }
+  public var json: String { JSONDisplay.valueOrReason(inspected) }
 }

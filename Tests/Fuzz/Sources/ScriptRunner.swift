@@ -46,9 +46,9 @@ final class ScriptRunner: @unchecked Sendable {
 
 /// Shows nothing, but makes the texts that would be shown.
 final class Renderer: OutputSink {
-  func show(_ value: borrowing Cell, in session: SessionContext) {
-    _ = ConsoleDisplay.text(value)
-    _ = JSONDisplay.value(value)
+  func show(_ value: borrowing Cell, in session: SessionContext) throws {
+    _ = try ConsoleDisplay.text(value)
+    _ = try JSONDisplay.value(value)
   }
 
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {}

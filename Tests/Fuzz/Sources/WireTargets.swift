@@ -24,12 +24,12 @@ enum WireTargets {
 
   /// A value is the same after it was encoded and decoded.
   private static func use(_ value: borrowing Cell) throws {
-    _ = ConsoleDisplay.text(value)
+    _ = try ConsoleDisplay.text(value)
     try WireEncoder.check(value)
     let sent = try WireWriter.collect { try WireEncoder.write(value, to: $0) } ?? []
     var decoder = WireDecoder(WireReader(WireBytes(sent))) { _, text in .string(text) }
     do {
-      let (again, first) = (JSONDisplay.value(try decoder.next()), JSONDisplay.value(value))
+      let (again, first) = (try JSONDisplay.value(try decoder.next()), try JSONDisplay.value(value))
       precondition(again == first, "\(first) came back as \(again)")
     } catch { preconditionFailure("an encoded value does not decode: \(error)") }
   }

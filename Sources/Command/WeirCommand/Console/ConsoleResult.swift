@@ -50,14 +50,14 @@ final class ConsoleResult: @unchecked Sendable {
     }
     return [
       "kind": "grid", "result": .whole(id), "columns": .array(headings), "rowCount": .whole(rowCount),
-      "pageRows": .whole(pageRows), "rows": Self.texts(try part(from: 0, count: pageRows, order: nil)),
+      "pageRows": .whole(pageRows), "rows": try Self.texts(try part(from: 0, count: pageRows, order: nil)),
       "measures": .array(chart.measures.map(JSONValue.whole)),
     ]
   }
 
   /// The rows from `offset` on, in the order of `sort`, as lists of strings and nulls.
   func page(_ request: JSONValue, on threads: any Threads) throws -> JSONValue {
-    Self.texts(try part(from: try offset(request), count: pageRows, order: try order(request, threads)))
+    try Self.texts(try part(from: try offset(request), count: pageRows, order: try order(request, threads)))
   }
 
   /// The next records of a CSV file, in which no string is a formula.
@@ -100,13 +100,13 @@ final class ConsoleResult: @unchecked Sendable {
     return try columns.map { try $0.gather(rows) }
   }
 
-  private static func texts(_ columns: [Vector]) -> JSONValue {
-    func text(_ column: Vector, _ row: Int) -> JSONValue {
+  private static func texts(_ columns: [Vector]) throws -> JSONValue {
+    func text(_ column: Vector, _ row: Int) throws -> JSONValue {
       if column.storage != .array, column.storage != .any, column.isNull(at: row) { return .null }
-      let text = ConsoleDisplay.cellText(column.cell(at: row))
+      let text = try ConsoleDisplay.cellText(column.cell(at: row))
       return .string(text.cut(toBytes: cellBytesMax))
     }
-    return .array((0..<(columns.first?.count ?? 0)).map { row in .array(columns.map { text($0, row) }) })
+    return .array(try (0..<(columns.first?.count ?? 0)).map { row in .array(try columns.map { try text($0, row) }) })
   }
 }
 

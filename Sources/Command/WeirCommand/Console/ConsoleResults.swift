@@ -110,7 +110,7 @@ final class ConsoleResults: OutputSink, Sendable {
       return send(try chart(id, range: nil, layout: state.withLock { $0.layout }))
     }
     guard let result = try ConsoleResult(value) else {
-      let text = ConsoleDisplay.text(value, options: DisplayOptions(columnsWidth: 200))
+      let text = try ConsoleDisplay.text(value, options: DisplayOptions(columnsWidth: 200))
       return send(["kind": "text", "text": .string(text.cut(toBytes: Self.textBytesMax))])
     }
     state.withLock { $0.results[id] = result }
@@ -135,8 +135,8 @@ final class ConsoleResults: OutputSink, Sendable {
 final class WatchOutput: OutputSink, Sendable {
   private let last = Mutex<String?>(nil)
 
-  func show(_ value: borrowing Cell, in session: SessionContext) {
-    let text = JSONDisplay.value(value)
+  func show(_ value: borrowing Cell, in session: SessionContext) throws {
+    let text = try JSONDisplay.value(value)
     last.withLock { $0 = text }
   }
 

@@ -27,10 +27,11 @@ extension EmbeddedValue {
       return (cell.instance == nil ? "{" : typeName + "{")
         + (texts + (memberCount > members.count ? ["..."] : [])).joined(separator: ", ") + "}"
     case .vector, .pair, .set, .function, .code:
-      return ConsoleDisplay.text(cell, options: DisplayOptions(rowsMax: 3, elementsMax: Self.summaryElementsMax))
+      let options: DisplayOptions = DisplayOptions(rowsMax: 3, elementsMax: Self.summaryElementsMax)
+      return ValueWalk.textOrReason { try ConsoleDisplay.text(cell, options: options) }
     default:
       if cell.isVoid || cell.isMissing || cell.isNull { return "NULL" }
-      return cell.stringValue.map { "\"\($0)\"" } ?? ConsoleDisplay.text(cell)
+      return cell.stringValue.map { "\"\($0)\"" } ?? ValueWalk.textOrReason { try ConsoleDisplay.text(cell) }
     }
   }
 

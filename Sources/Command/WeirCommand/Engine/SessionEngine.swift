@@ -44,7 +44,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
   func reloadModules(into output: any UnitOutput) -> Outcome {
     run(SourceUnit(text: "", name: "<input>"), into: output) { session in
       let text = try editing.reloadModules(in: session)
-      output.print(text, jsonValue: JSONDisplay.value(.string(text)))
+      output.print(text, jsonValue: JSONDisplay.valueOrReason(.string(text)))
     }
   }
 
@@ -255,7 +255,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
     let columns = rows.columns.map { $0.slice(start - rows.firstOffset, end - start) }
     let shown = try Table(names: rows.names, columns: columns)
     switch output.format {
-    case .json: output.show(JSONDisplay.value(.table(shown)))
+    case .json: output.show(try JSONDisplay.value(.table(shown)))
     case .console: output.show(try output.view.text(shown, lastRows: offset == nil ? nil : end - first))
     }
     return end
@@ -304,7 +304,7 @@ private final class UnitSink: ShellOutput {
     guard let output else { return }
     if output.keepsLast { last = EmbeddedValue(value.copy()) }
     switch output.format {
-    case .json: output.show(JSONDisplay.value(value))
+    case .json: output.show(try JSONDisplay.value(value))
     case .console:
       var view = output.view
       view.cellWidth = cellWidth ?? view.cellWidth
@@ -325,7 +325,8 @@ private final class UnitSink: ShellOutput {
     let isShortened: Bool =
       output.format == .console && [.table, .matrix, .vector, .set, .dictionary].contains(value.heapKind)
     let isWhole: Bool = isShortened && output.view.rows == .all
-    output.print(isWhole ? ValueView.whole(.console).console(value) : text, jsonValue: JSONDisplay.value(held))
+    let shown: String = isWhole ? ValueWalk.textOrReason { try ValueView.whole(.console).console(held) } : text
+    output.print(shown, jsonValue: JSONDisplay.valueOrReason(held))
     if isShortened, !isWhole, output.view.sizeNote == nil, let size = ValueView.standard.omittedRows(of: value) {
       output.noteOmittedRows(size)
     }

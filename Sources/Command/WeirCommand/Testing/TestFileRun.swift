@@ -97,7 +97,7 @@ private final class TestOutputSink: OutputSink {
   private let bytes = Mutex<[UInt8]>([])
   private static let bytesMax = 1 << 16
 
-  func show(_ value: borrowing Cell, in session: SessionContext) { add(ConsoleDisplay.text(value)) }
+  func show(_ value: borrowing Cell, in session: SessionContext) throws { add(try ConsoleDisplay.text(value)) }
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) { add(text) }
 
   private func add(_ line: String) {

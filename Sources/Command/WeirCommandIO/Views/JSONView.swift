@@ -36,15 +36,21 @@ struct JSONView {
     try (0..<vector.count).mapRows { try nested(vector.cell(at: $0)) }
   }
 
-  private func list(_ members: [String]) -> String { "[" + members.joined(separator: ",") + "]" }
+  private func list(_ members: [String]) throws -> String {
+    try ValueWalk.check()
+    return "[" + members.joined(separator: ",") + "]"
+  }
 
   /// A value on one line.
   private func nested(_ value: borrowing Cell) throws -> String {
+    if value.isHeap { try ValueWalk.check() }
     switch value.heapKind {
     case .vector:
       let vector = value.unsafeObject(as: Vector.self)
-      guard vector.storage == .any || hasISOTimes && vector.type.isTemporal else { return JSONDisplay.plain(value) }
-      return list(try elements(vector))
+      guard vector.storage == .any || hasISOTimes && vector.type.isTemporal else {
+        return try JSONDisplay.plain(value)
+      }
+      return try list(try elements(vector))
     case .set: return try nested(.vector(value.unsafeObject(as: SetObject.self).elements))
     case .pair: return try nested(.vector(value.unsafeObject(as: PairObject.self).elements))
     case .dictionary:
@@ -55,10 +61,10 @@ struct JSONView {
           + values[$0]
       }
       return "{" + members.joined(separator: ",") + "}"
-    case .table, .matrix: return list(try rows(value) ?? [])
+    case .table, .matrix: return try list(try rows(value) ?? [])
     default:
       if hasISOTimes, let text = ISOTimes.text(value) { return JSONDisplay.string(text) }
-      return JSONDisplay.plain(value)
+      return try JSONDisplay.plain(value)
     }
   }
 }

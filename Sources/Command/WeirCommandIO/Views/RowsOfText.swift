@@ -30,11 +30,11 @@ struct RowsOfText {
     if showsNulls { types = columns.vectors.map(ConsoleDisplay.typeName) }
     rows = try (0..<shown.indices.count).mapRows { place in
       let row = shown.indices[place]
-      return columns.vectors.map { column in
+      return try columns.vectors.map { column in
         let special =
           isSeries
           ? ConsoleDisplay.seriesCell(column, at: row) : showsNulls ? ConsoleDisplay.nullCell(column, at: row) : nil
-        return special ?? ControlCharacters.escaped(ConsoleDisplay.cellText(column.cell(at: row)))
+        return try special ?? ControlCharacters.escaped(ConsoleDisplay.cellText(column.cell(at: row)))
       }
     }
     size = TableSize(

@@ -61,7 +61,7 @@ package struct ValueView: Sendable {
   /// - Throws: `.interrupted`.
   package static func text(_ value: borrowing Cell, _ view: ValueView) throws -> String {
     switch view.mode {
-    case .console: return view.console(value)
+    case .console: return try view.console(value)
     case .box: return try RowsOfText(value, view).map { BoxView.text($0, view) } ?? view.console(value)
     case .markdown:
       return try RowsOfText(value, view).map { MarkdownView.text($0, view) }
@@ -94,7 +94,7 @@ package struct ValueView: Sendable {
   }
 
   /// `value` in the layout of the mode `console`.
-  package func console(_ value: borrowing Cell) -> String {
+  package func console(_ value: borrowing Cell) throws -> String {
     var options = DisplayOptions(rowsMax: rowsMax(columnCount: 1), columnsWidth: width, sizeNote: sizeNote)
     // A cell that is wider than the screen would break every line.
     options.cellWidth = min(cellWidth, max(8, width - 4))
@@ -105,7 +105,7 @@ package struct ValueView: Sendable {
     case .most(let count): options.elementsMax = count
     case .lines: break
     }
-    return ControlCharacters.escaped(ConsoleDisplay.text(value, options: options))
+    return ControlCharacters.escaped(try ConsoleDisplay.text(value, options: options))
   }
 
   /// The size of a table or matrix whose text lacks rows and does not tell how many; nil for other values.

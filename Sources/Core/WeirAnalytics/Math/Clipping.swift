@@ -6,6 +6,7 @@ package enum Clipping {
   /// vector of limits gives null. When the lower limit exceeds the upper one, the upper one wins.
   /// - Throws: `.shape` for limits of another size, `.type` for limits that cannot be compared.
   package static func clip(_ value: borrowing Cell, _ low: borrowing Cell, _ high: borrowing Cell) throws -> Cell {
+    try ValueWalk.check()
     if let dictionary = value.dictionary {
       let values = try clip(.vector(try dictionary.values), low, high)
       guard let vector = values.vector else { return values }

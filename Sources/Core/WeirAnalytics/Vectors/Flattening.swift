@@ -5,6 +5,7 @@ package enum Flattening {
   /// Converts a matrix to a vector, and concatenates a tuple. In a tuple that contains tuples only these are flattened,
   /// by one level. The elements of an innermost tuple that have no common type take its place.
   package static func flattened(_ value: borrowing Cell) throws -> Cell {
+    try ValueWalk.check()
     if let matrix = value.matrix { return .vector(matrix.values.sharingHeader()) }
     if let lists = value.vector as? ArrayVector { return .vector(lists.values.sharingHeader()) }
     if let dictionary = value.dictionary { return try flattened(.vector(dictionary.values)) }

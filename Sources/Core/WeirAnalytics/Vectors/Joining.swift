@@ -50,6 +50,7 @@ package enum Joining {
       return
     }
     if let added = value.tuple {
+      try ValueWalk.check()
       // Converted first: when a member does not fit, the vector stays unchanged.
       let members = try vector.emptyLike(capacity: added.count)
       for index in 0..<added.count { try append(added.cell(at: index), to: members) }

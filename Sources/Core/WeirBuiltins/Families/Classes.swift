@@ -84,6 +84,7 @@ extension StandardCatalog {
     _ call: borrowing Call, _ assembly: CodeAssembly, _ arguments: [Argument]
   ) throws -> Cell {
     _ = try boundMethod(call)
+    var assembly = assembly
     let target = Expression(.embedded(EmbeddedValue(call[0].copy())))
     return try assembly.finish(Expression(.methodCall(target, method: Name(try call.string(1)), arguments)))
   }

@@ -112,6 +112,7 @@ extension StandardCatalog {
 
   /// The columns that a value has in it; nil when it has none.
   static func columnsOf(_ value: borrowing Cell) throws -> [Vector]? {
+    try ValueWalk.check()
     if let matrix = value.matrix { return (0..<matrix.columns).map { matrix.column($0) } }
     if let snapshot = value.table?.snapshot { return try snapshot.columns.flatMap { try columnsOf(.vector($0)) ?? [] } }
     guard let vector = value.vector else { return nil }

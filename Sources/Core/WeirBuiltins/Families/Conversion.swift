@@ -19,8 +19,9 @@ extension StandardCatalog {
 
   /// A tuple stays a tuple where its elements become strings.
   private static func converted(_ call: borrowing Call, to type: ElementType) throws -> Cell {
+    if call[0].isHeap { try ValueWalk.check() }
     switch call[0].heapKind {
-    case .function, .code, .instance, .resource: if type == .string { return .string(ConsoleDisplay.text(call[0])) }
+    case .function, .code, .instance, .resource: if type == .string { return .string(try ConsoleDisplay.text(call[0])) }
     default: break
     }
     guard type.isLiteral, let tuple = call[0].tuple, !call.session.legacy.joinsTextsOfTuples else {

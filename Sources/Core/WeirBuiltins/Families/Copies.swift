@@ -5,7 +5,7 @@ import WeirTables
 extension StandardCatalog {
   static let copies: [Builtin] = [
     Builtin("copy(obj)") { call in call[0].copiedForAssignment() },
-    Builtin("deepCopy(obj)") { call in call[0].deepCopy() },
+    Builtin("deepCopy(obj)") { call in try call[0].deepCopy() },
     Builtin("tupleSum(X)") { call in
       guard let tuple = call[0].tuple else { throw call.expected(0, "a tuple") }
       return try naming(call.name) { try TupleSum.of(tuple) }

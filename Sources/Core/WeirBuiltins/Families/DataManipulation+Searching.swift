@@ -88,6 +88,7 @@ enum Searching {
   }
 
   static func hit(_ call: borrowing Call, asPlace: Bool) throws -> Cell {
+    try ValueWalk.check()
     let function = try call.function(0)
     if let matrix = call[1].matrix {
       let results = AnyVector(capacity: matrix.columns)

@@ -22,7 +22,7 @@ extension StandardCatalog {
         guard limit.hasValue, limit.isFinite else { throw call.invalid(1, "must be a number") }
         return try .backwardSums(limit: limit, like: try call.vectorOrScalar(0))
       }),
-    Builtin("snippet(X)") { call in .string(ConsoleDisplay.text(call[0])) },
+    Builtin("snippet(X)") { call in .string(try ConsoleDisplay.text(call[0])) },
     Builtin("geoWithin(X, polygonVertices, [containBoundary=true])") { call in
       let corners = try call.vector(1)
       guard call[0].elementType == .point else { throw call.expected(0, "a POINT or a vector of them") }

@@ -177,6 +177,7 @@ extension StandardCatalog {
 /// The bytes of values, one behind the other.
 private enum ElementBytes {
   static func add(_ value: borrowing Cell, to digest: inout MD5) throws {
+    try ValueWalk.check()
     switch value.heapKind {
     case .vector:
       let vector = value.unsafeObject(as: Vector.self)

@@ -15,7 +15,7 @@ extension StandardCatalog {
 
   private static func log(_ call: borrowing Call, from first: Int, _ level: ProcessLog.Level) throws -> Cell {
     guard call.count > first else { throw KernelError.arguments("\(call.name) needs a line to write") }
-    let lines = (first..<call.count).map { call[$0].stringValue ?? ConsoleDisplay.text(call[$0]) }
+    let lines = try (first..<call.count).map { try call[$0].stringValue ?? ConsoleDisplay.text(call[$0]) }
     let session = call.session
     try naming(call.name) { try session.site.log.write(lines, level, on: session.site.host) }
     return .missing

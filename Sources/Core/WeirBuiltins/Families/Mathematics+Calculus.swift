@@ -1,5 +1,6 @@
 import CKernels
 import WeirAnalytics
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -39,7 +40,13 @@ extension StandardCatalog {
       let count = call[2].isScalar ? try call.int(2) : try call.vector(2).count
       guard count >= 0 else { throw call.invalid(2, "must not be negative") }
       let inputs = call[2].isScalar ? try Vector.zeros(.double, count: count) : try call.vector(2)
-      return .vector(try recurrence(call).step([inputs], BatchGroups(rowCount: count)))
+      let (function, values) = (try recurrence(call), try FixedVector(.double, count: 0, capacity: count))
+      // Each step reads all coefficients.
+      try Interruption.inChunks(count, of: max(1, (1 << 20) / RowSelection.count(call[1]))) { start, end in
+        let rows = BatchGroups(rowCount: end - start)
+        try values.append(contentsOf: try function.step([inputs.slice(start, rows.rowCount)], rows))
+      }
+      return .vector(values)
     },
     Builtin("derivative(func, X, [dx=1.0], [n=1], [order=3])") { call in
       let function = try call.function(0)

@@ -44,7 +44,7 @@ extension StandardCatalog {
 
 private enum SQLColumn {
   static func make(_ name: String, _ alias: String?, _ call: borrowing Call) throws -> Cell {
-    let assembly = CodeAssembly(call.session)
+    var assembly = CodeAssembly(call.session)
     let column = try self.column(name, call)
     guard call.has(1), !call[1].isVoid else {
       guard let alias else { return try assembly.finish(column) }
@@ -154,7 +154,7 @@ private struct QueryAssembly {
 
   /// Reads metacode, and the dictionaries of `objectComponent`.
   private mutating func sortKeys(_ value: borrowing Cell) throws -> [OrderItem] {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     if let tuple = value.tuple { return try (0..<tuple.count).flatMap { try sortKeys(tuple.cell(at: $0)) } }
     guard let key = value.dictionary, key.keyType == .string,
       let column = try key.value(.string(QueryComponents.sortColumn))

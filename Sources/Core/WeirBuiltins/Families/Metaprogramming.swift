@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -102,6 +103,7 @@ extension StandardCatalog {
           parts.append(.operand(try assembly.expression(call[index])))
         }
       }
+      try assembly.addLevels(max(parts.count { if case .function = $0 { true } else { false } } - 1, 0))
       var infix = InfixAssembly(parts, assembly)
       return try assembly.finish(try infix.assemble())
     },
@@ -185,7 +187,10 @@ extension CodeAssembly {
   mutating func elements(_ value: borrowing Cell) throws -> [Expression] {
     if let vector = value.vector {
       var elements: [Expression] = []
-      for index in 0..<vector.count { elements.append(try expression(vector.cell(at: index))) }
+      for index in 0..<vector.count {
+        try Interruption.check(atRow: index)
+        elements.append(try expression(vector.cell(at: index)))
+      }
       return elements
     }
     let only = try expression(value)
@@ -206,6 +211,7 @@ private enum UnifiedExpression {
       throw KernelError.shape(
         "unifiedExpr: \(operands.count) elements need \(operands.count - 1) operators, got \(operators.count)")
     }
+    try assembly.addLevels(operators.count - 1)
     var whole = operands[0]
     for (operand, function) in zip(operands.dropFirst(), operators) {
       whole = CodeOperators.combine(whole, function, operand, assembly)

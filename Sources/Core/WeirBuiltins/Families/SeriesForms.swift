@@ -71,6 +71,7 @@ enum SeriesForms {
   }
 
   private static func eachElement(_ tuple: AnyVector, _ body: (Vector) throws -> Cell) throws -> Cell {
+    try ValueWalk.check()
     let collapsed = try ResultAssembly.collapsed(tuple)
     if !(collapsed is AnyVector) { return try body(collapsed) }
     if let rows = try TupleRows(tuple) { return try rows.map(body) }
@@ -116,6 +117,7 @@ enum SeriesForms {
   private static func pairs(
     _ call: borrowing Call, _ first: Int, _ second: Int, _ body: (Vector, Vector) throws -> Cell
   ) throws -> Cell {
+    try ValueWalk.check()
     if let left = call[first].matrix, let right = call[second].matrix,
       let aligned = try LabelledWindow.aligned(right, to: left)
     {
@@ -192,6 +194,7 @@ enum SeriesForms {
   private static func dictionaries(
     _ call: borrowing Call, _ first: Int, _ second: Int, _ body: (Vector, Vector) throws -> Cell
   ) throws -> Cell {
+    try ValueWalk.check()
     guard let shape = call[first].dictionary ?? call[second].dictionary else {
       throw call.expected(first, "a dictionary")
     }

@@ -9,7 +9,7 @@ extension StandardCatalog {
       for index in 0..<call.count where call.has(index) {
         try InstanceObject.show(call[index], by: "str", in: call.session) {
           // A string is printed as it is, so that a script can choose colours.
-          let text = ConsoleDisplay.text(call[index])
+          let text = try ConsoleDisplay.text(call[index])
           let shown = call[index].stringValue == nil ? ControlCharacters.escaped(text) : text
           call.session.output.print(shown, value: call[index], in: call.session)
         }

@@ -94,6 +94,7 @@ extension StandardCatalog {
       } else if let matrix = call[index].matrix {
         let variable = call.session.legacy.numbersMatrixColumns ? nil : call.argumentName(index)
         for column in 0..<matrix.columns {
+          try ValueWalk.check()
           if matrix.columnLabels == nil { spareNames[names.count] = "C\(names.count)" }
           names.append(matrix.columnLabels?.text(at: column) ?? variable.map { "\($0)\(column)" } ?? "C\(names.count)")
           columns.append(matrix.column(column))

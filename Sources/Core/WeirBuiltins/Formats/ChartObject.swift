@@ -21,11 +21,11 @@ final class ChartObject: HeapObject, Drawing, Sendable {
 
   func text(width: Int) -> String { TextChart.text(chart, width: width) }
 
-  func writeJSON(to writer: inout JSONWriter) {
+  func writeJSON(to writer: inout JSONWriter) throws {
     writer.raw("{\"form\":\"chart\",\"chartType\":\(chart.kind.rawValue),\"stacking\":\(chart.isStacked),\"title\":[")
     writer.commaSeparated(chart.titles.count) { $1.string(chart.titles[$0]) }
     writer.raw("],\"data\":")
-    JSONDisplay.write(data.cell, to: &writer)
+    try JSONDisplay.write(data.cell, to: &writer)
     if let count = chart.binCount { writer.raw(",\"binCount\":\(count)") }
     if let range = chart.binRange {
       writer.raw(

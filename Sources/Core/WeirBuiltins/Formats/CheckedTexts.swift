@@ -6,7 +6,7 @@ func checkedTexts(count: Int, _ text: (Int) throws -> String) throws -> [String]
   try BufferPool.checkRoom(rows: count, columns: 1, bytesEach: MemoryLayout<String>.stride)
   var (bytes, checkedBytes) = (0, 0)
   let texts = try (0..<count).map { index in
-    try Interruption.check(atRow: index)
+    if index & 1023 == 0 { try ValueWalk.check() }
     let part = try text(index)
     bytes += part.utf8.count
     if bytes > 2 * checkedBytes {
@@ -15,6 +15,7 @@ func checkedTexts(count: Int, _ text: (Int) throws -> String) throws -> [String]
     }
     return part
   }
+  try ValueWalk.check()
   try BufferPool.checkRoom(bytes: 2 * bytes)
   return texts
 }

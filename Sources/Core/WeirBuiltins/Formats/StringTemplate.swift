@@ -166,9 +166,9 @@ struct StringTemplate {
       return pad(value.isNull ? "" : signed(String(number), number >= 0, placeholder), placeholder)
     case "o", "x", "X": return pad(try radixText(value, placeholder), placeholder)
     case "W", "S":
-      let text = value.elementType.isLiteral && value.isScalar ? value.text : ConsoleDisplay.text(value)
+      let text = value.elementType.isLiteral && value.isScalar ? value.text : try ConsoleDisplay.text(value)
       return pad(placeholder.precision.map { String(text.prefix($0)) } ?? text, placeholder)
-    case "A": return ConsoleDisplay.text(value)
+    case "A": return try ConsoleDisplay.text(value)
     case "b", "c", "d", "M", "t", "m", "s", "D", "T", "n", "N": return pad(value.text, placeholder)
     default: throw KernelError.value("`%\(placeholder.type)` is not a placeholder")
     }

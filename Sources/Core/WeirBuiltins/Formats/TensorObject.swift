@@ -22,6 +22,7 @@ final class TensorObject: HeapObject, TextRepresentable, DescribedObject, Tensor
   }
 
   private static func elementType(_ value: borrowing Cell) throws -> ElementType {
+    try ValueWalk.check()
     let type: ElementType
     if let tuple = value.tuple {
       guard tuple.count > 0 else { throw KernelError.shape("a tensor needs a value") }
@@ -43,6 +44,7 @@ final class TensorObject: HeapObject, TextRepresentable, DescribedObject, Tensor
   /// Appends the elements of a value.
   /// - Returns: its dimensions.
   private static func add(_ value: borrowing Cell, to values: Vector, depth: Int) throws -> [Int] {
+    try ValueWalk.check()
     guard depth <= dimensionsMax else { throw KernelError.shape("a tensor has at most \(dimensionsMax) dimensions") }
     if let matrix = value.matrix { return try add(columns: (0..<matrix.columns).map { matrix.column($0) }, to: values) }
     if let snapshot = value.table?.snapshot { return try add(columns: snapshot.columns, to: values) }

@@ -184,6 +184,7 @@ private struct KeyReading: FunctionObject {
   func invoke(_ call: borrowing Call) throws -> Cell { try Self.numbers(call[0]) }
 
   private static func numbers(_ value: borrowing Cell) throws -> Cell {
+    try ValueWalk.check()
     if let tuple = value.tuple {
       let members = AnyVector(capacity: tuple.count)
       for index in 0..<tuple.count { members.push(try numbers(tuple.cell(at: index))) }

@@ -17,6 +17,7 @@ enum MetacodeItems {
   /// - Throws: `.type` for what is no metacode of expressions.
   static func code(_ value: borrowing Cell, at span: SourceSpan, _ session: SessionContext) throws -> CodeObject {
     func check(_ value: borrowing Cell) throws {
+      try ValueWalk.check()
       guard value.code == nil else { return }
       guard let tuple = value.tuple else {
         throw ScriptError(.type, "metacode is expected, got \(ValueDescription.short(value))", at: span)

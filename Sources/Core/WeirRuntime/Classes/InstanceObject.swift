@@ -110,7 +110,7 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
     let receiver = ArgumentSlab(count: 1)
     receiver[0] = instance.cell
     let text = try method.invoke(Call(receiver.cells, count: 1, state: session.state, function: method))
-    instance.ownText = text.isScalar && text.instance == nil ? text.text : ConsoleDisplay.text(text)
+    instance.ownText = text.isScalar && text.instance == nil ? text.text : try ConsoleDisplay.text(text)
     defer { instance.ownText = nil }
     try show()
   }

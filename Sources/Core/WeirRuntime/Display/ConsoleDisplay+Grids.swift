@@ -1,15 +1,16 @@
 import WeirTables
 
 extension ConsoleDisplay {
-  static func table(_ table: Table, _ options: DisplayOptions) -> String {
+  static func table(_ table: Table, _ options: DisplayOptions) throws -> String {
     let snapshot = table.snapshot
     guard !snapshot.columns.isEmpty else { return "" }
     let shown = ShownRows(count: snapshot.rowCount, most: options.rowsMax, withEnd: options.sizeNote != nil)
     let isSeries = options.showsSeriesCells && snapshot.isTimeSeries
     let showsTypes = options.showsTypes && !options.isInside
-    let columns = zip(snapshot.names, snapshot.shownColumns).map { name, column in
-      let cells = shown.indices.map { row in
-        (isSeries ? seriesCell(column, at: row) : showsTypes ? nullCell(column, at: row) : nil)
+    let columns = try zip(snapshot.names, snapshot.shownColumns).map { name, column in
+      try ValueWalk.check()
+      let cells = try shown.indices.map { row in
+        try (isSeries ? seriesCell(column, at: row) : showsTypes ? nullCell(column, at: row) : nil)
           ?? gridCell(column.cell(at: row), options)
       }
       return TextGrid.Column(header: gridText(name), type: showsTypes ? typeName(of: column) : nil, cells: cells)
@@ -18,19 +19,28 @@ extension ConsoleDisplay {
   }
 
   /// Unlabelled columns are headed `#0`, `#1`...
-  static func matrix(_ matrix: MatrixObject, _ options: DisplayOptions) -> String {
+  static func matrix(_ matrix: MatrixObject, _ options: DisplayOptions) throws -> String {
     let shown = ShownRows(count: matrix.rows, most: options.rowsMax, withEnd: options.sizeNote != nil)
-    let columns = (0..<matrix.columns).map { index in
+    let columns = try (0..<matrix.columns).map { index in
+      try ValueWalk.check()
       let values = matrix.column(index)
-      let header = matrix.columnLabels.map { gridCell($0.cell(at: index), options) } ?? "#\(index)"
-      return TextGrid.Column(header: header, cells: shown.indices.map { gridCell(values.cell(at: $0), options) })
+      let header = try matrix.columnLabels.map { try gridCell($0.cell(at: index), options) } ?? "#\(index)"
+      let cells = try shown.indices.map { try gridCell(values.cell(at: $0), options) }
+      return TextGrid.Column(header: header, cells: cells)
     }
-    let labels = matrix.rowLabels.map { labels in shown.indices.map { gridCell(labels.cell(at: $0), options) } }
+    let labels = try matrix.rowLabels.map { labels in
+      try shown.indices.map { try gridCell(labels.cell(at: $0), options) }
+    }
     return TextGrid(columns: columns, labels: labels, rowCount: matrix.rows, gap: shown.gap).text(options)
   }
 
-  private static func gridCell(_ value: borrowing Cell, _ options: DisplayOptions) -> String {
-    TextWidth.cut(ControlCharacters.escaped(cellText(value, options: options)), to: options.cellWidth)
+  private static let innerCellWidthMax = 1000
+
+  private static func gridCell(_ value: borrowing Cell, _ options: DisplayOptions) throws -> String {
+    var inner = options
+    // A table pads its header and its rule to the widest cell, so its text would triple with each table around it.
+    inner.cellWidth = min(options.cellWidth, innerCellWidthMax)
+    return TextWidth.cut(ControlCharacters.escaped(try cellText(value, options: inner)), to: options.cellWidth)
   }
 
   /// `NULL`, which differs from an empty string, and a FLOAT with the digits that it was written with.
@@ -57,11 +67,11 @@ extension ConsoleDisplay {
   package static func gridText(_ text: String) -> String { ControlCharacters.escaped(onOneLine(text)) }
 
   /// A value in one line, for the cell of a table.
-  package static func cellText(_ value: borrowing Cell, options: DisplayOptions = .standard) -> String {
+  package static func cellText(_ value: borrowing Cell, options: DisplayOptions = .standard) throws -> String {
     switch value.heapKind {
     case nil, .string, .wide: onOneLine(tableCell(value))
-    case .vector: onOneLine(list(value.unsafeObject(as: Vector.self), options, isNested: true))
-    default: onOneLine(text(value, options: options))
+    case .vector: onOneLine(try list(value.unsafeObject(as: Vector.self), options, isNested: true))
+    default: onOneLine(try text(value, options: options))
     }
   }
 

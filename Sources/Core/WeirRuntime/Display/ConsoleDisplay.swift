@@ -2,25 +2,34 @@ import WeirTables
 
 /// Formats values for the console.
 package enum ConsoleDisplay {
-  package static func text(_ value: borrowing Cell, options: DisplayOptions = .standard) -> String {
+  /// - Throws: as `ValueWalk.check`.
+  package static func text(_ value: borrowing Cell, options: DisplayOptions = .standard) throws -> String {
+    try ValueWalk.check()
+    let text = try textByForm(value, options)
+    // The text of each level is built from that of the inner ones, so most of the work comes on the way back.
+    try ValueWalk.check()
+    return text
+  }
+
+  private static func textByForm(_ value: borrowing Cell, _ options: DisplayOptions) throws -> String {
     switch value.heapKind {
-    case .vector: list(value.unsafeObject(as: Vector.self), options)
+    case .vector: try list(value.unsafeObject(as: Vector.self), options)
     case .pair: pair(value.unsafeObject(as: PairObject.self))
-    case .matrix: matrix(value.unsafeObject(as: MatrixObject.self), options)
-    case .set: "set(" + elements(value.unsafeObject(as: SetObject.self).elements, options, isNested: true) + ")"
-    case .dictionary: dictionary(value.unsafeObject(as: DictionaryObject.self), options)
-    case .table: table(value.unsafeObject(as: Table.self), options)
-    case .resource: resource(value, options)
+    case .matrix: try matrix(value.unsafeObject(as: MatrixObject.self), options)
+    case .set: try "set(" + elements(value.unsafeObject(as: SetObject.self).elements, options, isNested: true) + ")"
+    case .dictionary: try dictionary(value.unsafeObject(as: DictionaryObject.self), options)
+    case .table: try table(value.unsafeObject(as: Table.self), options)
+    case .resource: try resource(value, options)
     case .function, .code, .instance: objectText(value)
     case nil, .string, .wide: scalar(value)
     }
   }
 
   /// A drawing, the rows of an engine that has some, or the name of the object.
-  private static func resource(_ value: borrowing Cell, _ options: DisplayOptions) -> String {
+  private static func resource(_ value: borrowing Cell, _ options: DisplayOptions) throws -> String {
     if let drawing = value.object as? any Drawing { return drawing.text(width: options.columnsWidth) }
     guard let rows = try? value.readableRows() else { return objectText(value) }
-    return table(Table(rows), options)
+    return try table(Table(rows), options)
   }
 
   /// The text of a function or of an object that knows its own.
@@ -39,7 +48,7 @@ extension ConsoleDisplay {
         let cell = column.cell(at: row)
         switch cell.heapKind {
         case nil, .string, .wide: return cell.text
-        default: return cellText(cell)
+        default: return try cellText(cell)
         }
       })
   }

@@ -3,15 +3,22 @@ import WeirTables
 extension JSONDisplay {
   /// The elements of a vector as a JSON list; the rows of an array vector are lists, the elements of a tuple value
   /// objects.
-  static func elements(_ vector: Vector, to writer: inout JSONWriter) {
+  static func elements(_ vector: Vector, to writer: inout JSONWriter) throws {
+    try ValueWalk.check()
     writer.raw("[")
     switch vector {
     case let tuple as AnyVector:
-      writer.commaSeparated(tuple.count) { index, writer in tuple.withCell(index) { write($0, to: &writer) } }
-    case let rows as ArrayVector: writer.commaSeparated(rows.count) { elements(rows.row($0), to: &$1) }
+      try writer.commaSeparated(tuple.count) { index, writer in
+        try tuple.withCell(index) { try write($0, to: &writer) }
+      }
+    case let rows as ArrayVector: try writer.commaSeparated(rows.count) { try elements(rows.row($0), to: &$1) }
     case let symbols as SymbolVector: writer.commaSeparated(symbols.count) { $1.string(symbols.symbol(at: $0)) }
     case let strings as StringVector: writer.commaSeparated(strings.count) { $1.string(strings.bytes(at: $0)) }
-    default: writer.commaSeparated(vector.count) { element(vector.cell(at: $0), to: &$1) }
+    default:
+      try writer.commaSeparated(vector.count) { row, writer in
+        if row & 1023 == 1023 { try ValueWalk.check() }
+        element(vector.cell(at: row), to: &writer)
+      }
     }
     writer.raw("]")
   }

@@ -12,7 +12,7 @@ extension JSONDisplay {
     writer.raw("}")
   }
 
-  static func vector(_ vector: Vector, to writer: inout JSONWriter) {
+  static func vector(_ vector: Vector, to writer: inout JSONWriter) throws {
     if let tuple = vector as? AnyVector {
       open("tuple", "ANY", to: &writer)
       if tuple.isColumnar { writer.raw(",\"columnar\":true") }
@@ -20,63 +20,67 @@ extension JSONDisplay {
       open("vector", typeName(vector), to: &writer)
     }
     writer.raw(",\"data\":")
-    elements(vector, to: &writer)
+    try elements(vector, to: &writer)
     writer.raw("}")
   }
 
-  static func pair(_ pair: PairObject, to writer: inout JSONWriter) { flat("pair", pair.elements, to: &writer) }
+  static func pair(_ pair: PairObject, to writer: inout JSONWriter) throws {
+    try flat("pair", pair.elements, to: &writer)
+  }
 
-  static func set(_ set: SetObject, to writer: inout JSONWriter) { flat("set", set.elements, to: &writer) }
+  static func set(_ set: SetObject, to writer: inout JSONWriter) throws {
+    try flat("set", set.elements, to: &writer)
+  }
 
-  private static func flat(_ form: String, _ vector: Vector, to writer: inout JSONWriter) {
+  private static func flat(_ form: String, _ vector: Vector, to writer: inout JSONWriter) throws {
     open(form, vector.type.name, to: &writer)
     writer.raw(",\"data\":")
-    elements(vector, to: &writer)
+    try elements(vector, to: &writer)
     writer.raw("}")
   }
 
-  static func matrix(_ matrix: MatrixObject, to writer: inout JSONWriter) {
+  static func matrix(_ matrix: MatrixObject, to writer: inout JSONWriter) throws {
     open("matrix", matrix.values.type.name, to: &writer)
     writer.raw(",\"rows\":\(matrix.rows),\"cols\":\(matrix.columns),\"data\":[")
-    writer.commaSeparated(matrix.columns) { elements(matrix.column($0), to: &$1) }
+    try writer.commaSeparated(matrix.columns) { try elements(matrix.column($0), to: &$1) }
     writer.raw("],\"rowLabels\":")
-    labels(matrix.rowLabels, to: &writer)
+    try labels(matrix.rowLabels, to: &writer)
     writer.raw(",\"colLabels\":")
-    labels(matrix.columnLabels, to: &writer)
+    try labels(matrix.columnLabels, to: &writer)
     if matrix.isIndexed { writer.raw(",\"indexed\":true") }
     writer.raw("}")
   }
 
-  private static func labels(_ labels: Vector?, to writer: inout JSONWriter) {
+  private static func labels(_ labels: Vector?, to writer: inout JSONWriter) throws {
     guard let labels else {
       writer.raw("null")
       return
     }
-    vector(labels, to: &writer)
+    try vector(labels, to: &writer)
   }
 
-  static func dictionary(_ dictionary: DictionaryObject, to writer: inout JSONWriter) {
-    let entries = ConsoleDisplay.entries(dictionary)
+  static func dictionary(_ dictionary: DictionaryObject, to writer: inout JSONWriter) throws {
+    let entries = (keys: try dictionary.keys, values: try dictionary.values)
     open("dict", dictionary.valueType.name, to: &writer)
     writer.raw(",\"ordered\":\(dictionary.isOrdered),\"keys\":")
-    vector(entries.keys, to: &writer)
+    try vector(entries.keys, to: &writer)
     writer.raw(",\"values\":")
-    vector(entries.values, to: &writer)
+    try vector(entries.values, to: &writer)
     writer.raw("}")
   }
 
-  static func table(_ table: Table, to writer: inout JSONWriter) {
+  static func table(_ table: Table, to writer: inout JSONWriter) throws {
     let snapshot = table.snapshot
     open("table", "ANY", to: &writer)
     writer.raw(",\"rows\":\(snapshot.rowCount),\"columns\":[")
-    writer.commaSeparated(snapshot.columns.count) { index, writer in
+    try writer.commaSeparated(snapshot.columns.count) { index, writer in
       writer.raw("{\"name\":")
       writer.string(snapshot.names[index])
       writer.raw(",\"type\":\"\(typeName(snapshot.columns[index]))\",\"data\":")
       if snapshot.isTimeSeries, let texts = snapshot.columns[index] as? StringVector {
         textsWithNulls(texts, to: &writer)
       } else {
-        elements(snapshot.columns[index], to: &writer)
+        try elements(snapshot.columns[index], to: &writer)
       }
       writer.raw("}")
     }

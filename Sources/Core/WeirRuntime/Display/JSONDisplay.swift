@@ -2,20 +2,30 @@ import WeirTables
 
 /// Formats values as machine-readable output: one JSON object per line, never shortened.
 package enum JSONDisplay {
-  package static func value(_ value: borrowing Cell) -> String {
+  /// - Throws: as `ValueWalk.check`.
+  package static func value(_ value: borrowing Cell) throws -> String {
     var writer = JSONWriter()
-    write(value, to: &writer)
+    try write(value, to: &writer)
     return writer.text
   }
 
+  /// The same where no error can be thrown. A value that cannot be written becomes a string with the reason.
+  package static func valueOrReason(_ value: borrowing Cell) -> String {
+    do { return try JSONDisplay.value(value) } catch {
+      var writer = JSONWriter()
+      scalar(.string("<\(error)>"), to: &writer)
+      return writer.text
+    }
+  }
+
   /// Plain JSON for other programs: a scalar, or a list of scalars; other forms as a string with the console text.
-  package static func plain(_ value: borrowing Cell) -> String {
+  package static func plain(_ value: borrowing Cell) throws -> String {
     var writer = JSONWriter()
     switch value.heapKind {
     case nil, .string, .wide: element(value, to: &writer)
     case .vector where value.unsafeObject(as: Vector.self).storage != .any:
-      elements(value.unsafeObject(as: Vector.self), to: &writer)
-    default: writer.string(ConsoleDisplay.text(value))
+      try elements(value.unsafeObject(as: Vector.self), to: &writer)
+    default: writer.string(try ConsoleDisplay.text(value))
     }
     return writer.text
   }
@@ -34,24 +44,25 @@ package enum JSONDisplay {
     return writer.text
   }
 
-  package static func write(_ value: borrowing Cell, to writer: inout JSONWriter) {
+  package static func write(_ value: borrowing Cell, to writer: inout JSONWriter) throws {
+    if value.isHeap { try ValueWalk.check() }
     switch value.heapKind {
     case nil, .string, .wide: scalar(value, to: &writer)
-    case .vector: vector(value.unsafeObject(as: Vector.self), to: &writer)
-    case .pair: pair(value.unsafeObject(as: PairObject.self), to: &writer)
-    case .matrix: matrix(value.unsafeObject(as: MatrixObject.self), to: &writer)
-    case .set: set(value.unsafeObject(as: SetObject.self), to: &writer)
-    case .dictionary: dictionary(value.unsafeObject(as: DictionaryObject.self), to: &writer)
-    case .table: table(value.unsafeObject(as: Table.self), to: &writer)
+    case .vector: try vector(value.unsafeObject(as: Vector.self), to: &writer)
+    case .pair: try pair(value.unsafeObject(as: PairObject.self), to: &writer)
+    case .matrix: try matrix(value.unsafeObject(as: MatrixObject.self), to: &writer)
+    case .set: try set(value.unsafeObject(as: SetObject.self), to: &writer)
+    case .dictionary: try dictionary(value.unsafeObject(as: DictionaryObject.self), to: &writer)
+    case .table: try table(value.unsafeObject(as: Table.self), to: &writer)
     case .function: named("function", "FUNCTIONDEF", value, to: &writer)
     case .code: named("code", "CODE", value, to: &writer)
     case .resource:
       if let drawing = value.object as? any Drawing {
-        drawing.writeJSON(to: &writer)
+        try drawing.writeJSON(to: &writer)
       } else {
         named("resource", "RESOURCE", value, to: &writer)
       }
-    case .instance: instance(value, to: &writer)
+    case .instance: try instance(value, to: &writer)
     }
   }
 
@@ -65,7 +76,7 @@ package enum JSONDisplay {
 
   private static let instanceDepthMax = 3
 
-  private static func instance(_ value: borrowing Cell, to writer: inout JSONWriter) {
+  private static func instance(_ value: borrowing Cell, to writer: inout JSONWriter) throws {
     writer.raw("{\"form\":\"object\",\"type\":\"OBJECT\",\"class\":")
     let instance = value.object as? any InstanceRepresentable
     writer.string(instance?.className ?? "")
@@ -76,10 +87,10 @@ package enum JSONDisplay {
     let names = writer.instanceDepth < instanceDepthMax ? instance?.fieldNames ?? [] : []
     writer.instanceDepth += 1
     defer { writer.instanceDepth -= 1 }
-    writer.commaSeparated(names.count) { index, writer in
+    try writer.commaSeparated(names.count) { index, writer in
       writer.string(names[index])
       writer.raw(":")
-      if let field = instance?.field(at: index) { write(field, to: &writer) }
+      if let field = instance?.field(at: index) { try write(field, to: &writer) }
     }
     writer.raw("}}")
   }

@@ -17,10 +17,10 @@ package struct JSONWriter {
   package mutating func integer(_ value: Int64) { raw(String(value)) }
 
   /// `count` items with commas between them.
-  package mutating func commaSeparated(_ count: Int, _ item: (Int, inout JSONWriter) -> Void) {
+  package mutating func commaSeparated(_ count: Int, _ item: (Int, inout JSONWriter) throws -> Void) rethrows {
     for index in 0..<count {
       if index > 0 { bytes.append(UInt8(ascii: ",")) }
-      item(index, &self)
+      try item(index, &self)
     }
   }
 

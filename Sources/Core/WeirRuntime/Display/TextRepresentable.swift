@@ -10,7 +10,7 @@ package protocol TextRepresentable: AnyObject {
 package protocol Drawing: TextRepresentable {
   /// For a console of so many columns.
   func text(width: Int) -> String
-  func writeJSON(to writer: inout JSONWriter)
+  func writeJSON(to writer: inout JSONWriter) throws
 }
 
 extension Drawing {

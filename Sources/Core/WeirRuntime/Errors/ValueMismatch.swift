@@ -70,7 +70,7 @@ package struct ValueMismatch: Sendable {
     if value.isMissing || value.isScalar && value.isNull { return "NULL" }
     if value.isScalar, value.elementType == .float { return NumberText.shortest(Float(value.rawDouble)) }
     if value.isScalar, value.elementType == .double { return NumberText.shortest(value.rawDouble) }
-    return ConsoleDisplay.cellText(value)
+    return ValueWalk.textOrReason { try ConsoleDisplay.cellText(value) }
   }
 }
 

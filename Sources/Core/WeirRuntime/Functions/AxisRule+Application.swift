@@ -47,7 +47,10 @@ extension AxisRule {
       return try rows.map { row in try call.withFirst(.vector(row)) { try builtin.body($0) } }
     }
     let result = AnyVector(capacity: tuple.count)
-    for index in 0..<tuple.count { result.push(try call.withFirst(tuple.cell(at: index)) { try apply(builtin, $0) }) }
+    for index in 0..<tuple.count {
+      try ValueWalk.check()
+      result.push(try call.withFirst(tuple.cell(at: index)) { try apply(builtin, $0) })
+    }
     result.isColumnar = tuple.isColumnar
     return .vector(builtin.joinsScalars ? try ResultAssembly.collapsed(result) : result)
   }
@@ -72,6 +75,7 @@ extension AxisRule {
     }
     let columns = AnyVector(capacity: matrix.columns)
     for column in 0..<matrix.columns {
+      try ValueWalk.check()
       columns.push(try call.withFirst(.vector(matrix.column(column))) { try builtin.body($0) })
     }
     if case .aggregate = self { return .vector(try ResultAssembly.collapsed(columns)) }
@@ -82,6 +86,7 @@ extension AxisRule {
     let values = NonKeyColumns(table, passesKeys: self != .aggregate)
     let tables: [TableSnapshot?] = (0..<call.count).map { call[$0].table.map(values.version) }
     let results = try values.map { index, column in
+      try ValueWalk.check()
       let result = try call.replacing { place, _ in
         if place == 0 { return .vector(column) }
         guard isElementwise, let others = tables[place]?.columns else { return nil }

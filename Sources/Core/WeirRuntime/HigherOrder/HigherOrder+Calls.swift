@@ -92,6 +92,7 @@ extension HigherOrder {
 
   /// Puts `nulls` nulls before the result, and replaces its own first elements by null.
   private static func padded(_ result: borrowing Cell, _ nulls: Int, replacing replaced: Int) throws -> Cell {
+    try ValueWalk.check()
     if let tuple = result.tuple {
       let parts = AnyVector(capacity: tuple.count)
       for index in 0..<tuple.count { parts.push(try padded(tuple.cell(at: index), nulls, replacing: replaced)) }

@@ -124,7 +124,7 @@ extension HigherOrder {
     while times.map({ done < $0 }) ?? true {
       if let condition, !(try holds(condition, slab[0], session)) { return }
       let next = try session.call(function, slab.cells, count: 1)
-      if condition == nil, times == nil, next.isSameValue(as: slab[0]) { return }
+      if condition == nil, times == nil, try next.isSameValue(as: slab[0]) { return }
       slab[0] = next
       try report(slab[0])
       done += 1
@@ -146,13 +146,14 @@ extension Elements {
 
 extension Cell {
   /// Whether both are the same scalar, or vectors of the same scalars.
-  func isSameValue(as other: borrowing Cell) -> Bool {
+  func isSameValue(as other: borrowing Cell) throws -> Bool {
     if let left = vector, let right = other.vector {
+      try ValueWalk.check()
       guard left.count == right.count, (left.storage == .any) == (right.storage == .any) else { return false }
-      return (0..<left.count).allSatisfy { left.cell(at: $0).isSameValue(as: right.cell(at: $0)) }
+      return try (0..<left.count).allSatisfy { try left.cell(at: $0).isSameValue(as: right.cell(at: $0)) }
     }
     if let left = matrix, let right = other.matrix {
-      return left.rows == right.rows && Cell.vector(left.values).isSameValue(as: .vector(right.values))
+      return try left.rows == right.rows && Cell.vector(left.values).isSameValue(as: .vector(right.values))
     }
     if isHeap, !isScalar { return tag == other.tag && bits == other.bits }
     guard isScalar, other.isScalar else { return false }

@@ -363,7 +363,7 @@ final class KeyWriter {
       for index in 0..<elements.count { add(elements.cell(at: index)) }
     case .vector:
       let vector = value.unsafeObject(as: Vector.self)
-      if let tuple = value.tuple, !tuple.isColumnar {
+      if let tuple = value.tuple, !tuple.isColumnar, (try? ValueWalk.check()) != nil {
         add(.members)
         add(tuple.count)
         for index in 0..<tuple.count { add(tuple.cell(at: index)) }

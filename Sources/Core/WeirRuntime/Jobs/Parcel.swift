@@ -27,7 +27,7 @@ package indirect enum Parcel: @unchecked Sendable {
 
   /// - Throws: `.type` for values that belong to one session: classes, their instances, files.
   package init(_ value: borrowing Cell) throws {
-    if value.isHeap { try NestingLimit.checkStack() }
+    if value.isHeap { try ValueWalk.check() }
     switch value.heapKind {
     case .function: self = try Parcel(function: value.unsafeObject(as: Function.self))
     case .vector where value.elementType == .any && value.tuple != nil:
@@ -59,7 +59,7 @@ package indirect enum Parcel: @unchecked Sendable {
 
   /// A copy for another receiver.
   package func copy() throws -> Parcel {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     return switch self {
     case .value(let value): try Parcel(value.cell)
     case .tuple(let members, let isColumnar): .tuple(try members.map { try $0.copy() }, isColumnar: isColumnar)
@@ -76,7 +76,7 @@ package indirect enum Parcel: @unchecked Sendable {
   }
 
   private init(function: Function) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     switch function {
     case is BuiltinFunction, is UnbuiltFunction, is ServerConnection, is ObjectFunction: self = .builtin(function)
     case let script as ScriptFunction:
@@ -95,7 +95,7 @@ package indirect enum Parcel: @unchecked Sendable {
   /// Makes the value in the receiving session.
   /// - Throws: `ScriptError` when a function cannot be lowered there.
   package func unpack(in session: SessionContext) throws -> Cell {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     switch self {
     case .value(let value): return value.cell.copy()
     case .exchanged(let exchange): return .vector(exchange.vector)

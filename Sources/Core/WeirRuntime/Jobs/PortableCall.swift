@@ -82,7 +82,7 @@ extension Parcel {
   /// function may change.
   /// - Throws: `.type` for a function that cannot leave the session.
   package init(sharing function: Function, of session: SessionContext) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     switch function {
     case let partial as PartialFunction:
       let bound = try partial.boundValues().enumerated().map { index, value -> Parcel in

@@ -9,16 +9,31 @@ package struct CodeAssembly {
   /// The pieces whose names are not in `sessionNames` yet, because no variable could hide them so far.
   private var unreadPieces: [CodeObject] = []
   private var depth = 0
+  /// The expressions of all pieces so far.
+  private var partCount = 0
   private let session: SessionContext
 
   package init(_ session: SessionContext) { self.session = session }
 
   /// Pieces around pieces: what is deeper could not be run without the stack running out.
   private static let depthMost = 4_000
+  /// Pieces are shared, so code that uses its predecessor twice doubles at no cost. The passes over a tree visit each
+  /// use, and most of them cannot be stopped.
+  private static let partCountMax = 1_000_000
 
-  /// - Throws: `.depth` when the code is nested too deeply.
-  package func finish(_ content: Metacode) throws -> Cell {
+  /// Counts the levels that a chain of operators will add to the pieces so far.
+  /// - Throws: `.depth` when the code would be nested too deeply.
+  package mutating func addLevels(_ count: Int) throws {
+    depth += count
     guard depth < CodeAssembly.depthMost else { throw KernelError(.depth, "the metacode is nested too deeply") }
+  }
+
+  /// It is `mutating` so that it sees the pieces which its own argument adds. Swift would otherwise copy `self` first.
+  /// - Throws: `.depth` when the code is nested too deeply, or is too large.
+  package mutating func finish(_ content: Metacode) throws -> Cell {
+    try addLevels(0)
+    // One assembly may make several results, so the sum of its pieces is only a bound.
+    let partCount = partCount < Self.partCountMax ? partCount + 1 : try Self.countParts(of: content)
     var content = content
     switch content {
     case .expression(let expression):
@@ -26,10 +41,22 @@ package struct CodeAssembly {
     case .statement: content = try TreeRewriter.countingRows.rewrite(content)
     case .item, .list: break
     }
-    return .code(CodeObject(content, variables: variables, depth: depth + 1))
+    return .code(CodeObject(content, variables: variables, depth: depth + 1, partCount: partCount))
   }
 
-  package func finish(_ expression: Expression) throws -> Cell { try finish(.expression(expression)) }
+  /// - Throws: `.depth` beyond `partCountMax`.
+  private static func countParts(of content: Metacode) throws -> Int {
+    var count = 0
+    try content.forEachPart { _ in
+      count += 1
+      guard count <= partCountMax else { throw KernelError(.depth, "the metacode has more than 1,000,000 parts") }
+      try ValueWalk.check()
+      return true
+    }
+    return count
+  }
+
+  package mutating func finish(_ expression: Expression) throws -> Cell { try finish(.expression(expression)) }
 
   // MARK: Pieces
 
@@ -41,6 +68,7 @@ package struct CodeAssembly {
       }
       return expression
     }
+    partCount += 1
     if let function = value.function { return self.function(function) }
     if let integer = integerConstant(value) { return integer }
     return Expression(.embedded(EmbeddedValue(value.copy(), name: name)))
@@ -64,6 +92,7 @@ package struct CodeAssembly {
   package mutating func items(_ value: borrowing Cell) throws -> [SelectItem] {
     if let code = value.code { return try adopt(code).items }
     guard let tuple = value.tuple else { return [SelectItem(expression: try expression(value))] }
+    try ValueWalk.check()
     var items: [SelectItem] = []
     for index in 0..<tuple.count { items += try self.items(tuple.cell(at: index)) }
     return items
@@ -78,7 +107,9 @@ package struct CodeAssembly {
 
   /// Adds the captured variables of `code`. Where a name would have two meanings, the piece gets its value embedded.
   private mutating func adopt(_ code: CodeObject) throws -> CodeObject {
+    try ValueWalk.check()
     depth = max(depth, code.depth)
+    partCount += try code.partCount ?? Self.countParts(of: code.content)
     guard !variables.isEmpty || !code.variables.isEmpty else {
       unreadPieces.append(code)
       return code

@@ -10,6 +10,8 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
   package let variables: CapturedVariables
   /// How many pieces of metacode are put together one around the other.
   let depth: Int
+  /// An upper bound of the expressions in assembled code, in which a piece counts each time it is used; else nil.
+  let partCount: Int?
   /// The `< … >` that made this code; nil for code that functions or macros have assembled.
   package let literal: CodeLiteral?
   /// The code before its macros were expanded, so that it can be read again; nil for code without macros.
@@ -19,11 +21,16 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
     self.content = try macros.expand(content)
     self.variables = variables
     depth = 0
+    partCount = nil
     literal = nil
     template = (content, macros)
   }
 
-  package init(_ content: Metacode, variables: CapturedVariables = [:], depth: Int = 0, literal: CodeLiteral? = nil) {
+  package init(
+    _ content: Metacode, variables: CapturedVariables = [:], depth: Int = 0, partCount: Int? = nil,
+    literal: CodeLiteral? = nil
+  ) {
+    self.partCount = partCount
     template = nil
     self.literal = literal
     self.content = content

@@ -40,7 +40,7 @@ final class DependencyCollector {
 
   /// - Parameter code: the function that has the text.
   func addNames(in text: String, of code: FunctionCode? = nil) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     for word in Self.words(in: text) {
       if let module = module(qualifying: word, around: nil) {
         links[module.name + "::"] = try unit(of: module)
@@ -81,7 +81,7 @@ final class DependencyCollector {
   func unit(of module: Module) throws -> StoredUnit? {
     if let stored = module.text.unit { return stored }
     if let known = moduleUnits[ObjectIdentifier(module)] { return known }
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     moduleUnits[ObjectIdentifier(module)] = .some(nil)
     let text: String = session.text(of: module)
     var needed: [String: StoredUnit] = [:]

@@ -9,7 +9,7 @@ extension SessionContext {
   /// - Throws: the errors of a module. The functions of a script fail only when they are called.
   package func open(_ unit: StoredUnit) throws -> Module {
     if let known = modules.opened[ObjectIdentifier(unit)] { return known }
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     return unit.header.module.isEmpty ? openScript(unit) : try openModule(unit)
   }
 

@@ -25,7 +25,7 @@ package final class ProcessLog: Sendable {
   package func write(_ lines: [String], _ level: Level, on host: Host) throws {
     guard let path else { return }
     let now = Cell.integer(TemporalConversion.floorDivide(host.clock.localNanoseconds(), 1_000_000), .timestamp)
-    let time = ConsoleDisplay.text(now)
+    let time = now.text
     let text = lines.map { "\(time) <\(level.name)> :\($0)\n" }.joined()
     try lowestLevel.withLock { lowest in
       guard level.rawValue >= lowest.rawValue else { return }

@@ -51,7 +51,7 @@ struct ServerCall {
 
   /// Whether the wire has a type for the value and for all its parts.
   private func isData(_ value: borrowing Cell) throws -> Bool {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     switch value.heapKind {
     case .function: return value.function.map { $0 is BuiltinFunction && !sources.isOfHost($0) } == true
     case .code, .instance, .resource: return false
@@ -94,7 +94,7 @@ struct ServerCall {
   }
 
   private mutating func text(_ function: Function) throws -> String {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     switch function {
     case let partial as PartialFunction:
       let target = try text(partial.target)

@@ -86,7 +86,11 @@ package enum MemoryWatch {
   /// Less is left than has to be spare, and less than this process holds: one that holds little does not fill the
   /// machine, and goes on. Or the process holds more than it may.
   private static var isShort: Bool {
-    if MemoryLimit.isExceeded || isAddressSpaceShort { return true }
+    MemoryLimit.isExceeded || isMachineShort
+  }
+
+  private static var isMachineShort: Bool {
+    if isAddressSpaceShort { return true }
     let free = SystemMemory.freeBytes
     return free < BufferPool.spareBytes && free < SystemMemory.usedBytes
   }
@@ -108,6 +112,14 @@ package enum MemoryWatch {
   static func checkSmallBlock() throws {
     guard wasShort.load(ordering: .relaxed), MemoryLimit.isFarExceeded else { return }
     guard MemoryPressure.relieve(until: { !MemoryLimit.isFarExceeded }) else { throw shortage }
+  }
+
+  /// Stops a walk whose result grows in blocks that no pool counts. It has the margin of `checkSmallBlock`.
+  /// - Throws: `.memory`, also when the machine has hardly any left.
+  static func checkGrowth() throws {
+    guard wasShort.load(ordering: .relaxed) else { return }
+    try checkSmallBlock()
+    guard !isMachineShort || MemoryPressure.relieve(until: { !isMachineShort }) else { throw shortage }
   }
 
   /// Called by a session whose flag was raised.

@@ -39,6 +39,7 @@ extension Vector {
     guard let tuple = self as? AnyVector, type != .any else { return try cast(to: type, scale: scale) }
     let result = AnyVector(capacity: tuple.count)
     for index in 0..<tuple.count {
+      try ValueWalk.check()
       let member = tuple.cell(at: index)
       result.push(
         try member.vector.map { .vector(try $0.castMembers(to: type, scale: scale)) }

@@ -91,10 +91,10 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
 
   /// A copy for one session.
   /// - Parameter change: gives the values of the copy, which are as many.
-  func copied(_ change: (Vector) -> Vector) -> DictionaryObject {
-    guarded {
+  func copied(_ change: (Vector) throws -> Vector) rethrows -> DictionaryObject {
+    try guarded {
       let copy = DictionaryObject(copying: self)
-      copy.valueVector = change(copy.valueVector)
+      copy.valueVector = try change(copy.valueVector)
       return copy
     }
   }

@@ -135,6 +135,7 @@ extension Indexing {
   private static func writeNested(
     _ vector: Vector, _ row: borrowing Cell, _ column: borrowing Cell, _ value: borrowing Cell
   ) throws {
+    try ValueWalk.check()
     let rows = try ResolvedIndex(row, extent: vector.count)
     try rows.check(extent: vector.count)
     let written = AnyVector(capacity: rows.count)

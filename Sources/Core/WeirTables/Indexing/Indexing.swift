@@ -66,6 +66,7 @@ package enum Indexing {
   private static func readNested(
     _ value: borrowing Cell, _ first: borrowing Cell, _ inner: (borrowing Cell) throws -> Cell
   ) throws -> Cell {
+    try ValueWalk.check()
     let outer = first.isMissing ? value.copy() : try read(value, first)
     if outer.isVoid { return .void }
     // A number has no further dimensions.

@@ -49,6 +49,7 @@ package enum Conditional {
   private static func selectInTuple(
     _ condition: AnyVector, _ chosen: borrowing Cell, _ otherwise: borrowing Cell
   ) throws -> Cell {
+    try ValueWalk.check()
     let result = AnyVector(capacity: condition.count)
     for row in 0..<condition.count {
       try Interruption.check(atRow: row)

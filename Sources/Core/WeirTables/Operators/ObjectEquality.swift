@@ -13,7 +13,7 @@ package enum ObjectEquality {
     _ left: borrowing Cell, _ right: borrowing Cell, tolerance: Double, ignoringType: Bool = false
   ) throws -> Bool {
     guard left.form == right.form else { return false }
-    if left.isHeap { try NestingLimit.checkStack() }
+    if left.isHeap { try ValueWalk.check() }
     switch left.heapKind {
     case .vector: return try vectors(left.unsafeObject(as: Vector.self), right.unsafeObject(as: Vector.self), tolerance)
     case .pair:

@@ -35,6 +35,7 @@ extension OperatorKernel {
 
   private static func mapVector(_ vector: Vector, _ name: String, _ body: (Vector) throws -> Vector) throws -> Vector {
     if let tuple = vector as? AnyVector {
+      try ValueWalk.check()
       let result = AnyVector(capacity: tuple.count)
       if let whole = try joined(tuple) {
         let values = try body(whole)
@@ -45,7 +46,10 @@ extension OperatorKernel {
           start += count
         }
       } else {
-        for index in 0..<tuple.count { result.push(try tuple.withCell(index) { try mapElements($0, name, body) }) }
+        for index in 0..<tuple.count {
+          try Interruption.check(atRow: index)
+          result.push(try tuple.withCell(index) { try mapElements($0, name, body) })
+        }
       }
       result.isColumnar = tuple.isColumnar
       return result

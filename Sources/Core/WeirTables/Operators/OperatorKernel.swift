@@ -19,6 +19,7 @@ package enum OperatorKernel {
   private static func applyByForm(
     _ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell
   ) throws -> Cell {
+    try ValueWalk.check()
     if operation == .add {
       if right.stringValue != nil, let text = joinable(left) { return try apply(operation, .string(text), right) }
       if left.stringValue != nil, let text = joinable(right) { return try apply(operation, left, .string(text)) }

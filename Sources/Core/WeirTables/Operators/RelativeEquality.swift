@@ -1,3 +1,5 @@
+import WeirHost
+
 /// The function `eqPercent`: equality with a relative tolerance.
 package enum RelativeEquality {
   /// Whether all elements differ by at most `percent` percent of the right one. Null equals only null, of any type.
@@ -5,11 +7,15 @@ package enum RelativeEquality {
   package static func equals(_ left: borrowing Cell, _ right: borrowing Cell, percent: Double) throws -> Bool {
     if left.isScalar, right.isScalar { return try scalars(left, right, percent) }
     guard left.form == right.form else { return false }
+    try ValueWalk.check()
     guard let first = elements(left), let second = elements(right) else {
       return try ObjectEquality.equals(left, right, tolerance: 0)
     }
     guard first.count == second.count else { return false }
-    return try (0..<first.count).allSatisfy { try equals(first.cell(at: $0), second.cell(at: $0), percent: percent) }
+    return try (0..<first.count).allSatisfy { row in
+      try Interruption.check(atRow: row)
+      return try equals(first.cell(at: row), second.cell(at: row), percent: percent)
+    }
   }
 
   private static func elements(_ cell: borrowing Cell) -> Vector? {

@@ -743,10 +743,12 @@ package final class Table: HeapObject, Sendable {
   var isOneObject: Bool { kind.isStream || kind == .multiVersion || isShared }
 
   /// A table of its own with the present rows. Both share their memory until one of them changes.
-  func copyOfRows(_ copyOfColumn: (Vector) -> Vector = { $0.sharingHeader() }) -> Table {
+  func copyOfRows(_ copyOfColumn: (Vector) throws -> Vector) rethrows -> Table {
     var copy = snapshot
-    copy.columns = copy.columns.map(copyOfColumn)
+    copy.columns = try copy.columns.map(copyOfColumn)
     copy.index = copy.index?.borrowed()
     return Table(copy, kind: kind, key: copy.key, preparation: participants.preparation)
   }
+
+  func copyOfRows() -> Table { copyOfRows { $0.sharingHeader() } }
 }

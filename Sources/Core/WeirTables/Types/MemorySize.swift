@@ -10,6 +10,7 @@ package enum MemorySize {
 
   private static func bytes(_ value: borrowing Cell, depth: Int) throws -> Int {
     guard depth < depthMax else { return header }
+    if depth > 0, value.isHeap { try ValueWalk.check() }
     switch value.heapKind {
     case nil: return 16
     case .string: return header + value.text.utf8.count

@@ -192,7 +192,7 @@ package final class AnyVector: Vector, @unchecked Sendable {
   package func push(_ value: consuming Cell) {
     nesting = max(nesting, value.nesting + 1)
     // A copy that was made of this tuple shares the block, which must not hold itself.
-    let holdsBlock = value.isHeap && !isKnownUniquelyReferenced(&block) && value.holds(block)
+    let holdsBlock = value.isHeap && !isKnownUniquelyReferenced(&block) && value.mayHold(block, steps: count + 1000)
     if !holdsBlock, block.claim(start + count) {
       (block.base + start + count).initialize(to: value)
     } else {
@@ -202,10 +202,11 @@ package final class AnyVector: Vector, @unchecked Sendable {
     count += 1
   }
 
-  /// Whether this tuple or one inside of it has its elements in a block.
-  fileprivate func holds(_ other: CellBlock) -> Bool {
-    if block === other { return true }
-    return (0..<count).contains { withCell($0) { $0.holds(other) } }
+  /// Whether this tuple or one inside of it has its elements in a block. True when the steps are used up.
+  fileprivate func mayHold(_ other: CellBlock, _ stepsLeft: inout Int) -> Bool {
+    stepsLeft -= count + 1
+    if block === other || stepsLeft < 0 || NestingLimit.isNearStackEnd { return true }
+    return (0..<count).contains { withCell($0) { $0.mayHold(other, &stepsLeft) } }
   }
 
   /// Appends an element. A tuple appended to itself is copied first, so that it does not contain itself.
@@ -234,9 +235,16 @@ package final class AnyVector: Vector, @unchecked Sendable {
 }
 
 extension Cell {
-  /// Whether a value has elements in a block, somewhere inside of it. True for a function, which may have bound any.
-  fileprivate borrowing func holds(_ block: CellBlock) -> Bool {
-    let holds = { (column: Vector) in (column as? AnyVector)?.holds(block) ?? false }
+  /// Whether a value may have elements in a block. A wrong `true` costs only a copy of the block, so the search takes
+  /// no more steps than that copy.
+  fileprivate borrowing func mayHold(_ block: CellBlock, steps: Int) -> Bool {
+    var stepsLeft = steps
+    return mayHold(block, &stepsLeft)
+  }
+
+  /// True for a function, which may have bound any value.
+  fileprivate borrowing func mayHold(_ block: CellBlock, _ stepsLeft: inout Int) -> Bool {
+    func holds(_ column: Vector) -> Bool { (column as? AnyVector)?.mayHold(block, &stepsLeft) ?? false }
     switch heapKind {
     case .vector: return holds(unsafeObject(as: Vector.self))
     case .dictionary: return unsafeObject(as: DictionaryObject.self).withValues(holds)

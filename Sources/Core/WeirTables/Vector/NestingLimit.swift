@@ -15,7 +15,7 @@ package enum NestingLimit {
     }
   }
 
-  /// For recursion over values without a depth limit: functions that hold functions, tables in tables.
+  /// For recursion over syntax trees and plans. A walk over a value calls `ValueWalk.check` instead.
   /// - Throws: `.depth` near the end of the native stack.
   package static func checkStack(_ text: String = "the value is nested too deeply for this") throws {
     guard weir_frame_address() < stackLimit else { return }

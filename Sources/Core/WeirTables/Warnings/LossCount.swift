@@ -57,6 +57,7 @@ package struct LossCount {
     if values.storage.isFixedWidth, values.count > numbersMax { return }
     if values.storage == .array, let lists = values as? ArrayVector { return try add(lists.values) }
     if values.storage == .any {
+      try ValueWalk.check()
       for row in 0..<values.count {
         try Interruption.check(atRow: row)
         try add(values.cell(at: row))

@@ -44,7 +44,7 @@ package final class JobValue: NamedObject {
   private static func add(
     _ value: borrowing Cell, to encoder: inout ByteEncoder, bytesMax: Int, _ session: SessionContext
   ) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     // Every node has a form, strings, and the values that it is made of.
     let (form, words, parts) = try node(of: value, session)
     encoder.add(form.rawValue)
@@ -139,7 +139,7 @@ package final class JobValue: NamedObject {
   }
 
   private func next(_ decoder: inout ByteDecoder, _ session: SessionContext) throws -> EmbeddedValue {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     guard let form = Form(rawValue: try decoder.number()) else { throw unknownValue }
     let words: [String] = try decoder.names()
     var parts: [EmbeddedValue] = []

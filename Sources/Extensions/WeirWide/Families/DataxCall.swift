@@ -55,7 +55,7 @@ enum DataxCall {
   }
 
   private static func json(_ value: borrowing Cell, _ parameters: [String: String]) throws -> JSONValue {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     if let dictionary = value.dictionary {
       let (names, values) = (try dictionary.keys, try dictionary.values)
       return .object(

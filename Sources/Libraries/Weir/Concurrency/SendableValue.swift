@@ -32,7 +32,7 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
   }
 
   /// A value for the calling thread.
-  public var value: Value { Value(stored.cell.deepCopy(), origins: origins, caveats: caveats) }
+  public var value: Value { Value(stored.cell.deepCopyIfPossible(), origins: origins, caveats: caveats) }
   public var description: String { value.description }
 
   /// - Throws: `WeirError` of kind `type` when the copy has text in the place of a function, code or handle.
@@ -51,7 +51,8 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
   }
 
   private static func detached(_ cell: borrowing Cell) -> Cell {
-    isPlain(cell) ? cell.deepCopy() : .string(Value(cell.copy()).description)
+    do { if isPlain(cell) { return try cell.deepCopy() } } catch { return .string("<\(error)>") }
+    return .string(Value(cell.copy()).description)
   }
 
   /// Whether a value holds no code or handle of a session.
@@ -69,6 +70,6 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
   }
 
   private static func isPlain(_ tuple: AnyVector) -> Bool {
-    !NestingLimit.isNearStackEnd && (0..<tuple.count).allSatisfy { tuple.withCell($0) { isPlain($0) } }
+    (try? ValueWalk.check()) != nil && (0..<tuple.count).allSatisfy { tuple.withCell($0) { isPlain($0) } }
   }
 }

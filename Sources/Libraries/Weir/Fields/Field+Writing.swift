@@ -8,7 +8,7 @@ extension Field {
   func cell(declared: ValueType?) throws -> Cell? {
     switch self {
     case .list(let fields):
-      try NestingLimit.checkStack()
+      try ValueWalk.check()
       let vector = try Field.emptyVector(for: fields, declared: declared)
       for field in fields where try !field.append(to: vector) { return nil }
       return .vector(vector)

@@ -29,7 +29,7 @@ extension Field {
   /// Nil for a value that is neither a scalar nor a vector of them.
   init?(_ cell: borrowing Cell) {
     if let vector = cell.vector {
-      guard !NestingLimit.isNearStackEnd else { return nil }
+      guard (try? ValueWalk.check()) != nil else { return nil }
       let fields = (0..<vector.count).compactMap { Field(vector, at: $0) }
       guard fields.count == vector.count else { return nil }
       self = .list(fields)

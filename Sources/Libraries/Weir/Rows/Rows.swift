@@ -111,7 +111,7 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
 
   /// The rows as a table for a session. It shares their memory.
   public var value: Value {
-    let columns = table.columns.map { Cell.vector($0).deepCopy().vector ?? $0 }
+    let columns = table.columns.map { Cell.vector($0).deepCopyIfPossible().vector ?? $0 }
     let copy = Table(TableSnapshot(differentNames: table.names, columns: columns))
     return Value(.table(copy), origins: origins, caveats: caveats)
   }

@@ -204,7 +204,7 @@ final class ScriptResponder: Sendable {
       let start = min(rows.offset, count)
       shown = try RowSelection.slice(shown, start, min(rows.length, count - start))
     } else if shown.heapKind == .resource || shown.heapKind == .function || shown.heapKind == .code {
-      let printed = ConsoleDisplay.text(shown)
+      let printed = try ConsoleDisplay.text(shown)
       shown = .string(printed.isEmpty ? ValueDescription.short(shown) : printed)
     }
     return try FunctionCall.apply(encode, context, shown).text

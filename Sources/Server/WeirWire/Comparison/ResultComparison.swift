@@ -102,7 +102,7 @@ package struct ResultComparison: Sendable {
   private static func text(_ value: borrowing Cell) -> String {
     if value.isScalar, value.isNull { return "NULL" }
     let scalar = value.text
-    let whole = scalar.isEmpty ? ConsoleDisplay.cellText(value) : scalar
+    let whole = scalar.isEmpty ? ValueWalk.textOrReason { try ConsoleDisplay.cellText(value) } : scalar
     let short = whole.prefix(100) + (whole.dropFirst(100).isEmpty ? "" : "…")
     return value.stringValue == nil && !short.contains("\n") ? String(short) : String(short).debugDescription
   }
@@ -122,7 +122,7 @@ package struct ResultComparison: Sendable {
   }
 
   static func areEqual(_ left: borrowing Cell, _ right: borrowing Cell) throws -> Bool {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     guard left.form == right.form else { return false }
     if let own = left.vector ?? left.pair?.elements { return try areEqual(own, right.vector ?? right.pair?.elements) }
     if let own = left.table, let other = right.table {

@@ -114,7 +114,7 @@ struct RowMatcher {
 
   /// A sort key for a nested value. It is a sum of positive terms, so the digests of equal values are close.
   private static func digest(_ value: borrowing Cell) throws -> Double {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     if let vector = value.vector {
       return try (0..<vector.count).reduce(1) { try $0 + Double($1 + 2).squareRoot() * digest(vector.cell(at: $1)) }
     }

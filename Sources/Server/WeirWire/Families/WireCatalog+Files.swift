@@ -48,7 +48,7 @@ extension WireCatalog {
 
   /// Whether a value has, at any depth, an indexed matrix, a columnar tuple or an array vector that travels as a tuple.
   private static func hasMarks(_ value: borrowing Cell) throws -> Bool {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     if let matrix = value.matrix { return matrix.isIndexed }
     if let dictionary = value.dictionary { return try hasMarks(in: try WireEncoder.entries(of: dictionary).values) }
     if let table = value.table { return try table.snapshot.columns.contains { try hasMarks(in: $0) } }

@@ -68,7 +68,7 @@ package struct WireDecoder {
 
   private mutating func enter(_ form: WireForm) throws {
     depth += 1
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     guard depth <= depthMax + (form == .scalar ? 1 : 0) else {
       throw KernelError(.depth, "An object is nested deeper than \(depthMax) levels")
     }

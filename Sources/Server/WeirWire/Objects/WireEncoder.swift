@@ -51,7 +51,7 @@ package struct WireEncoder {
   /// Finds the errors of a value before its first byte is sent, because an answer cannot turn into an error later.
   /// - Throws: `.type` for a column with objects that have no wire type, `.value` for a string with a NUL.
   package static func check(_ value: borrowing Cell, isInColumn: Bool = false) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     switch value.heapKind {
     case nil, .wide: break
     case .string: if value.elementType != .blob { try check(value.stringValue ?? "") }
@@ -114,7 +114,7 @@ package struct WireEncoder {
   }
 
   mutating func add(_ value: borrowing Cell) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     switch value.heapKind {
     case nil, .string, .wide: try addScalar(value)
     case .vector: try add(value.unsafeObject(as: Vector.self))
@@ -160,7 +160,7 @@ package struct WireEncoder {
     } else {
       try addTag((value.code == nil ? ElementType.string : .code).rawValue, .scalar)
     }
-    var printed = ConsoleDisplay.text(value)
+    var printed = try ConsoleDisplay.text(value)
     // A partitioned table prints nothing, and clients read an empty string as null.
     if printed.isEmpty { printed = ValueDescription.short(value) }
     try writer.add(terminated: String(decoding: printed.utf8.map { $0 == 0 ? 0x20 : $0 }, as: UTF8.self))

@@ -99,7 +99,7 @@ package struct RestColumn: Sendable {
       let isFine = type == .nanotimestamp
       let instants = try ZoneConversion.convert(try values.cast(to: isFine ? type : .timestamp), from: zone, to: .utc)
       try self.init(name, instants: instants, ticksPerSecond: isFine ? 1_000_000_000 : 1000)
-    case .any: self.init(name, .varchar, try Self.texts(values) { Self.printed(values.cell(at: $0)) })
+    case .any: self.init(name, .varchar, try Self.texts(values) { try Self.printed(values.cell(at: $0)) })
     case let type:
       let widths: [ElementType: Int] = [.uuid: 36, .ipAddress: 39, .int128: 32, .duration: 18]
       let length = widths[type] ?? (type.isTemporal ? 18 : nil)
@@ -158,16 +158,17 @@ package struct RestColumn: Sendable {
   }
 
   /// The printed form of a value.
-  package static func printed(_ value: borrowing Cell) -> String {
-    value.isScalar && value.function == nil && value.heapKind != .resource ? value.text : ConsoleDisplay.text(value)
+  package static func printed(_ value: borrowing Cell) throws -> String {
+    if value.isScalar, value.function == nil, value.heapKind != .resource { return value.text }
+    return try ConsoleDisplay.text(value)
   }
 
-  private static func texts(_ values: Vector, _ text: (Int) -> String) throws -> Vector {
+  private static func texts(_ values: Vector, _ text: (Int) throws -> String) throws -> Vector {
     let result = try StringVector(count: 0)
     for row in 0..<values.count {
       if values.isNull(at: row) {
         try result.appendText("")
-      } else if case let text = text(row), !text.isEmpty {
+      } else if case let text = try text(row), !text.isEmpty {
         try result.appendText(text)
       } else {
         try result.appendEmptyText()

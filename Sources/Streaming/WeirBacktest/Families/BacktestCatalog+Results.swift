@@ -50,9 +50,10 @@ extension BacktestCatalog {
     },
     function("getContextDict(engine)") { backtest, call in
       let context = Cell.dictionary(backtest.context)
-      return backtest.isInCallback || backtest.strategy.belongsOnly(to: call.session) ? context : context.deepCopy()
+      if backtest.isInCallback || backtest.strategy.belongsOnly(to: call.session) { return context }
+      return try context.deepCopy()
     },
-    function("getConfig(engine)") { backtest, _ in backtest.settings.given.cell.deepCopy() },
+    function("getConfig(engine)") { backtest, _ in try backtest.settings.given.cell.deepCopy() },
     function("getBacktestEngineStat(engine)") { backtest, _ in
       var columns = StatusColumns([backtest])
       try columns.text("name") { $0.name }

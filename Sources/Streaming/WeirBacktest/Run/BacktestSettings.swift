@@ -23,7 +23,7 @@ struct BacktestSettings {
   init(_ dictionary: DictionaryObject, hasFormerReports: Bool) throws {
     self.hasFormerReports = hasFormerReports
     guard dictionary.keyType.isLiteral else { throw KernelError.type("the keys of `config` must be strings") }
-    given = EmbeddedValue(Cell.dictionary(dictionary).deepCopy())
+    given = EmbeddedValue(try Cell.dictionary(dictionary).deepCopy())
     let config = ConfigReader(dictionary: dictionary)
     rules = try BacktestSettings.rules(config)
     startDay = try config.day("startDate")
@@ -84,7 +84,7 @@ struct BacktestSettings {
   func makeContext() throws -> DictionaryObject {
     let context = try DictionaryObject(keyType: .string, valueType: .any)
     guard let value = try given.cell.dictionary?.value(.string("context")), !value.isVoid else { return context }
-    guard let first = value.deepCopy().dictionary, first.keyType.isLiteral else {
+    guard let first = try value.deepCopy().dictionary, first.keyType.isLiteral else {
       throw KernelError.type("`context` of `config` must be a dictionary with strings as keys")
     }
     let (keys, values) = (try first.keys, try first.values)

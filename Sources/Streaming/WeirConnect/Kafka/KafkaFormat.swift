@@ -76,6 +76,7 @@ enum KafkaFormat: String {
   }
 
   private static func write(_ value: borrowing Cell, to text: inout String, depth: Int) throws {
+    try ValueWalk.check()
     guard depth < depthMax else { throw KernelError.value("`value` is nested too deeply for JSON") }
     func list(_ count: Int, _ brackets: (String, String), _ item: (Int, inout String) throws -> Void) throws {
       text += brackets.0

@@ -36,7 +36,7 @@ struct ValueCopier {
   mutating func copy(_ instance: InstanceObject) throws -> InstanceObject {
     if instance.proxy != nil || isShared?(instance) == true { return instance }
     if let known = copies[ObjectIdentifier(instance)] { return known }
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     let classObject = try target?.classObject(named: instance.classObject.name) ?? instance.classObject
     let result = InstanceObject(classObject) { _ in .void }
     copies[ObjectIdentifier(instance)] = result
@@ -63,7 +63,7 @@ struct ValueCopier {
   }
 
   private mutating func copy(_ tuple: AnyVector) throws -> AnyVector {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     let result = AnyVector(capacity: tuple.count)
     for index in 0..<tuple.count { result.push(try copy(tuple.cell(at: index))) }
     result.isColumnar = tuple.isColumnar

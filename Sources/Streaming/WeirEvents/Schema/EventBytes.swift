@@ -58,7 +58,7 @@ struct EventWriter {
 
   /// The protocol would send an instance or a handle as its printed form, which no receiver can read back.
   private static func requireData(_ value: borrowing Cell, _ field: EventType.Field) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     switch value.heapKind {
     case .instance, .resource, .function, .code:
       throw KernelError.type(

@@ -96,7 +96,9 @@ struct EngineColumnNames {
 
   @inline(never)
   private static func items(in value: borrowing Cell) -> [CodeObject] {
-    if let tuple = value.tuple { return (0..<tuple.count).flatMap { items(in: tuple.cell(at: $0)) } }
+    if let tuple = value.tuple, (try? ValueWalk.check()) != nil {
+      return (0..<tuple.count).flatMap { items(in: tuple.cell(at: $0)) }
+    }
     guard let code = value.code?.withConstantsAsVector else { return [] }
     return code.items.map { CodeObject(.item($0), variables: code.variables) }
   }

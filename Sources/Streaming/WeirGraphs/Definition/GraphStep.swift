@@ -66,7 +66,7 @@ struct GraphArgument {
 
   @inline(never)
   private static func collect(_ value: borrowing Cell, into words: inout NameCollector) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     for item in value.code?.items ?? [] { words.visit(item.expression) }
     let parts: [Vector?] = [value.vector, try value.dictionary?.values] + (value.table?.snapshot.columns ?? [])
     for case let part? in parts where part.storage == .any {

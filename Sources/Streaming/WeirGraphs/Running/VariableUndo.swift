@@ -69,7 +69,7 @@ final class VariableUndo {
   private func saveTables(in value: borrowing Cell) throws {
     let members: Vector? = try value.dictionary?.values
     guard let parts = members ?? value.vector, parts.storage == .any else { return }
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     for index in 0..<parts.count {
       let part: Cell = parts.cell(at: index)
       guard let table = part.table else {

@@ -146,7 +146,7 @@ package struct StateFingerprint: Sendable {
   /// Equal values have equal texts: a scalar and a vector of one, times of any unit, and names in either case.
   @inline(never)
   private static func text(of value: borrowing Cell) throws -> String {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     if let elements = value.vector ?? value.pair?.elements {
       var parts: [String] = []
       for index in 0..<elements.count { parts.append(try text(of: elements.cell(at: index))) }

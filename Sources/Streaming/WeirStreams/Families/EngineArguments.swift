@@ -118,7 +118,7 @@ extension Call {
 
   private func codeText(_ value: borrowing Cell, _ form: (CodeObject) throws -> CodeObject) rethrows -> String {
     if let code = value.code { return try form(code).plainText }
-    guard let tuple = value.tuple else { return value.text }
+    guard let tuple = value.tuple, (try? ValueWalk.check()) != nil else { return value.text }
     return try (0..<tuple.count).map { try codeText(tuple.cell(at: $0), form) }.joined(separator: ", ")
   }
 

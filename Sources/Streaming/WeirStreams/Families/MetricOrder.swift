@@ -95,7 +95,7 @@ extension Call {
   /// The items of metacode, or of tuples of it.
   private static func items(_ value: borrowing Cell) -> [SelectItem] {
     if let code = value.code { return code.items }
-    guard let tuple = value.tuple else { return [] }
+    guard let tuple = value.tuple, (try? ValueWalk.check()) != nil else { return [] }
     return (0..<tuple.count).flatMap { items(tuple.cell(at: $0)) }
   }
 

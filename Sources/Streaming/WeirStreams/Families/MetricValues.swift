@@ -48,7 +48,7 @@ final class MetricValues {
 
   @inline(never)
   private func addCalls(in value: borrowing Cell) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     if let tuple = value.tuple { for index in 0..<tuple.count { try addCalls(in: tuple.cell(at: index)) } }
     guard let code = value.code else { return }
     for item in code.items {
@@ -104,7 +104,7 @@ final class MetricValues {
 
   @inline(never)
   private func add(_ value: borrowing Cell) throws {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     if let given = value.code {
       let code: CodeObject = isAsWritten ? try given.asWritten() : given
       for item in code.items { try add(item.expression, code.variables) }

@@ -165,7 +165,7 @@ extension Vector {
 
   /// The index of the first element that is false or null, or that has such an element.
   fileprivate func firstFalse(at span: SourceSpan) throws -> Int? {
-    try NestingLimit.checkStack()
+    try ValueWalk.check()
     return try (0..<count).first { index in
       let element: Cell = cell(at: index)
       guard let inner = element.vector, inner.hasConditions else { return try !Node.isTrue(element, at: span) }

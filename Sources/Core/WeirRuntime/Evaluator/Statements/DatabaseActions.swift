@@ -155,7 +155,7 @@ extension TableDefinition {
       let function = functions.cell(at: place)
       if function.isVoid || function.isMissing { return "" }
       guard function.function != nil else { throw notFunctions }
-      return ConsoleDisplay.text(function)
+      return try ConsoleDisplay.text(function)
     }
   }
 
