@@ -19,18 +19,21 @@ SEND = 'httpClient::sendEmail("weir@plant.test", "s3cret", '
 class Mailbox:
     def __init__(self):
         self.envelopes = []
+        self.logins = []
         self.controller = None
 
-    def start(self, **options):
+    def start(self, requires_tls=False, **options):
         """Returns the statement that names this server."""
         with socket.create_server(("127.0.0.1", 0)) as probe:
             self.port = probe.getsockname()[1]
         options.update(authenticator=self.check, auth_require_tls=False, server_hostname="plant.test")
         self.controller = Controller(self, hostname="127.0.0.1", port=self.port, **options)
         self.controller.start()
-        return f'httpClient::emailSmtpConfig("Plant.test", "127.0.0.1", {self.port})\n'
+        waiver = "" if requires_tls else ", requireTLS=false"
+        return f'httpClient::emailSmtpConfig("Plant.test", "127.0.0.1", {self.port}{waiver})\n'
 
     def check(self, server, session, envelope, mechanism, account):
+        self.logins.append(account)
         return AuthResult(success=tuple(account) == (b"weir@plant.test", b"s3cret"), handled=False)
 
     async def handle_DATA(self, server, session, envelope):
@@ -105,12 +108,21 @@ def test_a_failed_alert_is_reported_with_the_failure_of_its_job(tmp_path):
     assert "no mail server is known" in errors and "the job itself failed: no rows" in errors
 
 
+def test_a_password_needs_tls(tmp_path, box):
+    setup = box.start(requires_tls=True)
+    assert "requireTLS=false" in run(tmp_path, setup + SEND + '"a@plant.test", "s", "b")').stderr
+    # Without a password the mail reaches the server, which asks for a login.
+    assert "550 refused" in run(tmp_path, setup + SEND.replace("s3cret", "") + '"a@plant.test", "s", "b")').stderr
+    assert box.logins == []
+
+
 def test_starttls_verifies_the_server(tmp_path, box):
     words = "openssl req -x509 -newkey ed25519 -nodes -keyout key -out cert -subj /CN=mail -addext"
     subprocess.run([*words.split(), "subjectAltName=IP:127.0.0.1"], cwd=tmp_path, check=True, capture_output=True)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(tmp_path / "cert", tmp_path / "key")
-    script = box.start(tls_context=context, require_starttls=True) + SEND + '"a@plant.test", "s", "b").responseCode'
+    setup = box.start(requires_tls=True, tls_context=context, require_starttls=True)
+    script = setup + SEND + '"a@plant.test", "s", "b").responseCode'
     assert "certificate" in run(tmp_path, script).stderr
     assert run(tmp_path, script, SSL_CERT_FILE=str(tmp_path / "cert")).stdout == "250\n"
 

@@ -237,7 +237,10 @@ struct HTTPExchange {
         text +=
           "; the server answers: " + ControlCharacters.escaped(String(decoding: refusal.prefix(300), as: UTF8.self))
       }
-      let error = KernelError(.io, "the request to `\(address)` has failed: \(text)")
+      // `CURLE_USE_SSL_FAILED`, which only a mail server causes.
+      let hint: String? =
+        result == 64 ? "a password needs TLS; `requireTLS=false` in `emailSmtpConfig` sends it in the clear" : nil
+      let error = KernelError(.io, "the request to `\(address)` has failed: \(text)", hint: hint)
       throw Self.lostConnectionCodes.contains(result) ? LostConnection(error: error) : error
     }
     var location = 0

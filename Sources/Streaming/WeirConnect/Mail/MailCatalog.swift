@@ -9,7 +9,7 @@ import WeirTables
 enum MailCatalog {
   static let declarations: [Builtin] = [
     .connecting("httpClient::sendEmail(userId, pwd, recipient, [subject], [body], [msg])") { try send($0) },
-    Builtin("httpClient::emailSmtpConfig(domain, host, [port=25])") { call in
+    Builtin("httpClient::emailSmtpConfig(domain, host, [port=25], [requireTLS=true])") { call in
       let host: String = try call.string(1)
       let port: Int = try call.int(2, default: 25)
       guard 1...65535 ~= port else { throw call.invalid(2, "must be from 1 to 65535") }
@@ -18,7 +18,8 @@ enum MailCatalog {
       }
       // Sessions that may reach any host will use this server too.
       if call.session.isRemote { try naming(call.name) { try call.session.requireConnection(to: server) } }
-      MailServers.of(call.session.site).set(server, for: try call.string(0))
+      let route = MailRoute(server: server, requiresTLS: try call.bool(3, default: true))
+      MailServers.of(call.session.site).set(route, for: try call.string(0))
       return .missing
     }.callable(by: .operators),
   ]
@@ -32,9 +33,9 @@ enum MailCatalog {
       throw KernelError.value("'\(ControlCharacters.escaped(wrong))' is no address of the form name@domain")
     }
     let delivery = MailDelivery(try message(call, from: sender, to: recipients), from: sender, to: recipients)
-    let server: ServerAddress = try MailServers.of(call.session.site).server(of: sender)
+    let route: MailRoute = try MailServers.of(call.session.site).route(of: sender)
     let result: DictionaryObject = try HTTPCatalog.response(in: call.session) { [session = call.session] in
-      try delivery.send(through: server, password: password, in: session)
+      try delivery.send(through: route, password: password, in: session)
     }
     try result.set(.string("userId"), .string(sender))
     try result.set(.string("recipient"), .vector(try StringVector(recipients)))
@@ -54,24 +55,24 @@ enum MailCatalog {
 
 /// The SMTP servers of a site, by the domain of the sender in lower case.
 private final class MailServers: SiteService {
-  private let servers = Mutex<[String: ServerAddress]>([:])
+  private let servers = Mutex<[String: MailRoute]>([:])
 
   /// The providers that DolphinDB's plug-in knows without a configuration.
   private static let providers: [String] = ["126.com", "163.com", "yeah.net", "sohu.com", "qq.com"]
 
   static func of(_ site: Site) -> MailServers { site.services.service { MailServers() } }
 
-  func set(_ server: ServerAddress, for domain: String) { servers.withLock { $0[domain.lowercased()] = server } }
+  func set(_ route: MailRoute, for domain: String) { servers.withLock { $0[domain.lowercased()] = route } }
 
-  func server(of sender: String) throws -> ServerAddress {
+  func route(of sender: String) throws -> MailRoute {
     let domain: String = sender.drop { $0 != "@" }.dropFirst().lowercased()
-    if let server = servers.withLock({ $0[domain] }) { return server }
+    if let route = servers.withLock({ $0[domain] }) { return route }
     guard Self.providers.contains(domain), let server = ServerAddress(host: "smtp." + domain, port: 25) else {
       throw KernelError(
         .value, "no mail server is known for '\(domain)'",
         hint: "call `httpClient::emailSmtpConfig(\"\(domain)\", host, port)` first, and again after each restart")
     }
-    return server
+    return MailRoute(server: server, requiresTLS: true)
   }
 
   func checkRemoval(of name: String) {}

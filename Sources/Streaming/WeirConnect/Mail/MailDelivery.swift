@@ -2,6 +2,13 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
+/// The SMTP server of a domain.
+struct MailRoute {
+  let server: ServerAddress
+  /// Whether a password may be sent only over TLS.
+  let requiresTLS: Bool
+}
+
 /// The transfer of one email to an SMTP server, by libcurl.
 final class MailDelivery {
   private let sender: String
@@ -20,7 +27,8 @@ final class MailDelivery {
 
   /// - Parameter password: empty for no login.
   /// - Throws: `.io`, `.interrupted`; `.unsupported` for a host that the session may not reach.
-  func send(through server: ServerAddress, password: String, in session: SessionContext) throws -> HTTPExchange.Reply {
+  func send(through route: MailRoute, password: String, in session: SessionContext) throws -> HTTPExchange.Reply {
+    let server: ServerAddress = route.server
     typealias Reader = @convention(c) (UnsafeMutableRawPointer?, Int, Int, UnsafeRawPointer) -> Int
     let read: Reader = { Unmanaged<MailDelivery>.fromOpaque($3).takeUnretainedValue().fill($0, capacity: $1 * $2) }
     let curl: CurlLibrary = try CurlLibrary.shared()
@@ -30,9 +38,10 @@ final class MailDelivery {
     for recipient in recipients { list = curl.append(list, "<\(recipient)>") }
     defer { withExtendedLifetime(self) { curl.freeList(list) } }
     var exchange = HTTPExchange(curl: curl, session: session, method: "MAIL", url: url)
-    // With `CURLUSESSL_TRY`, which is 1, a server that offers STARTTLS gets it.
+    // With `CURLUSESSL_TRY`, which is 1, a server that offers STARTTLS gets it. `CURLUSESSL_ALL`, 3, refuses others.
+    let encryption: Int = route.requiresTLS && !password.isEmpty ? 3 : 1
     exchange.numberOptions = [
-      (.upload, 1), (.useTLS, 1), (.recipients, Int(bitPattern: list)),
+      (.upload, 1), (.useTLS, encryption), (.recipients, Int(bitPattern: list)),
       (.readFunction, unsafeBitCast(read, to: Int.self)),
       (.readData, Int(bitPattern: Unmanaged.passUnretained(self).toOpaque())),
     ]
