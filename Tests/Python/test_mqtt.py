@@ -198,7 +198,7 @@ def test_logins_and_no_password_in_errors(broker, tmp_path):
 
 def test_no_password_in_status_tables_or_the_log(server, broker, tmp_path):
     session = client(server.start("--log-requests", *allowing(tmp_path, broker.start().port)))
-    shown = session.run(f"""f = mqtt::connect{{{broker.place}, 0, mqtt::createJsonFormatter(), 0, "ann", "a\\"s3cret"}}
+    shown = session.run(f"""f = mqtt::connect{{{broker.place}, 0, NULL, 0, "ann", "a\\"s3cret"}}
         submitJob("a", "", f); submitJob("b", "", call{{f}})
         submitJob("c", "", strlen{{"http://ann:my s3cret@host"}})
         scheduleJob("d", "", f, 08:00m, 2090.01.01, 2090.01.02, 'D')

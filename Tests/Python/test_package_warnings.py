@@ -99,7 +99,7 @@ EXAMPLES = [
     ("open-transaction", ODBC + "odbc::execute(c, ?); odbc::append(c, table([1] as k), `u); odbc::close(c)", ["begin"]),
 ]
 # These need a restart, a cluster, a server, a million rows or an editor, and have their tests there.
-ELSEWHERE = "partial-checkpoint repeated-results local-engine unstored-job fewer-columns join-backlog closure-copy"
+ELSEWHERE = "partial-checkpoint repeated-results local-engine fewer-columns join-backlog closure-copy"
 ELSEWHERE += " graph-cycle changed-state unfinished-window"
 ELSEWHERE += " unrepeatable-step result-order result-loss edited-state source-gap"
 ELSEWHERE += " mixed-zones table-format row-count renamed-columns"

@@ -85,10 +85,10 @@ def test_jobs_and_results_survive_kills(server):
     session.run(f"""scheduleJob(`noted, "", net{{14}}, {DAILY}, , note); scheduleJob(`failing, "", failing, {DAILY})
         scheduleJob(`files, "", loadText{{getHomeDir() + "/lock"}}, {DAILY})
         scheduleJob(`missed, "", now, [09:00m, 11:59m], 2000.01.01, 2200.01.01, 'W', 0..6)
-        scheduleJob(`unstored, "", size{{database("", VALUE, [1])}}, {DAILY})
         stored.append!(four); insert into p.t values (1, 1) (2, 2) (3, 3) (4, 4)""")
-    assert server.log.read_text().count("[unstored-job]") == 1
-    listed = session.run("select * from getScheduledJobs() where not jobId in `own`unstored order by jobId")
+    with pytest.raises(RuntimeError, match="the job unstored cannot be stored"):
+        session.run(f'scheduleJob(`unstored, "", size{{database("", VALUE, [1])}}, {DAILY})')
+    listed = session.run("select * from getScheduledJobs() where jobId != `own order by jobId")
 
     session = run_jobs(server)
     assert session.run("select * from getScheduledJobs() order by jobId").equals(listed)

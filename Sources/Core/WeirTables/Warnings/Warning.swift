@@ -34,7 +34,6 @@ package enum Warning: String, CaseIterable, Sendable {
   case indexRange = "index-range"
   case unusedResult = "unused-result"
   case closureCopy = "closure-copy"
-  case unstoredJob = "unstored-job"
   case changedMeaning = "changed-meaning"
   case partialCheckpoint = "partial-checkpoint"
   case repeatedResults = "repeated-results"

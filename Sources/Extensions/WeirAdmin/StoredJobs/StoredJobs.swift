@@ -117,20 +117,18 @@ package final class StoredJobs: JobStore, @unchecked Sendable {
   // MARK: Jobs
 
   /// Encodes the function of a new job, and its `onComplete`.
-  /// - Returns: nil, after a warning, for a job that cannot be stored.
-  func code(of functions: [Function], for id: String, _ call: borrowing Call) throws -> [UInt8]? {
-    var hint: String = "schedule it again after each start"
+  /// - Throws: for a job that cannot be stored, which a restart would silently lose.
+  func code(of functions: [Function], for id: String, _ call: borrowing Call) throws -> [UInt8] {
+    var hint: String = "schedule it in the startup script"
     do {
       _ = try writableSite()
-      hint = "let the function of the job open or load what it needs"
+      hint = "let the function of the job open or load what it needs, or " + hint
       var encoder: ByteEncoder = ByteEncoder()
       for function in functions { encoder.add(counted: try JobValue.encode(.function(function), in: call.session)) }
       return encoder.bytes
     } catch {
       try call.session.checkCancellation()
-      let text: String = "the job \(id) will not survive a restart: \(ScriptError(error, at: .none).text)"
-      try call.warn(.unstoredJob, text, hint: hint, subject: id)
-      return nil
+      throw KernelError(.value, "the job \(id) cannot be stored: \(ScriptError(error, at: .none).text)", hint: hint)
     }
   }
 

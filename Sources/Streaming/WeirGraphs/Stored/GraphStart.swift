@@ -190,10 +190,10 @@ final class GraphStart {
       }
     }
     entry.record.definition.variables.removeAll { $0.stored.isEmpty && !needed.contains($0.name) }
-    if let reason = try entry.record.definition.store(in: caller), caller.isRemote {
-      try origin.warn(
-        .unstoredJob, "the stream graph \(entry.name) will not survive a restart: \(reason)",
-        hint: "let its functions open or load what they need")
+    if let reason = try entry.record.definition.store(in: caller), caller.peer != nil {
+      throw KernelError(
+        .value, "the stream graph \(entry.name) cannot be stored: \(reason)",
+        hint: "let its functions open or load what they need, or submit it in the startup script")
     }
     return plan
   }
