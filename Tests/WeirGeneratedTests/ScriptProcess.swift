@@ -11,7 +11,9 @@ struct ScriptProcess {
   }
 
   /// The executable lies beside the tests.
-  private static var executable: String { FilePath.join(FilePath.parent(of: CommandLine.arguments[0]), "weir") }
+  private static var executable: String {
+    get throws { FilePath.join(try LocalDisk().canonical(FilePath.parent(of: CommandLine.arguments[0])), "weir") }
+  }
 
   let directory: String
   /// Without a new line of output for so long, a process is killed. Debug builds on a busy machine need some of it.
@@ -30,7 +32,7 @@ struct ScriptProcess {
     try disk.replace(output, with: [])
     let limits = "ulimit -c 0 && ulimit -v \(addressKiB)"
     let command =
-      "cd '\(place)' && \(limits) && exec '\(Self.executable)' --home home --json '\(file)' >'\(output)' 2>&1"
+      "cd '\(place)' && \(limits) && exec '\(try Self.executable)' --home home --json '\(file)' >'\(output)' 2>&1"
     let ending = wait(for: try start(command, fill), output)
     let text = String(decoding: try disk.contents(of: output), as: UTF8.self)
     return (text.split(separator: "\n"), ending)
