@@ -14,6 +14,7 @@ extension SessionContext {
     change(&principal.identity)
     // A shared table that was looked up for one user must be looked up again for the next.
     leases.end()
+    checkedShareCount = -1
   }
 
   /// Runs `body` with the rights of the owner of a function view; nil for those of the session's user.

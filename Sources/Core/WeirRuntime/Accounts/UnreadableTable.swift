@@ -5,11 +5,13 @@ import WeirTables
 /// on to the table if the user may insert.
 final class UnreadableTable: HeapObject, RowTarget, ReadableRows, @unchecked Sendable {
   // Unchecked: nothing changes, and a shared table guards itself.
+  fileprivate let original: EmbeddedValue
   private let target: any RowTarget
   private let object: SecuredObject
   let refusal: any Error
 
-  init(_ target: any RowTarget, as object: SecuredObject, refusal: any Error) {
+  init(_ value: borrowing Cell, _ target: any RowTarget, as object: SecuredObject, refusal: any Error) {
+    original = EmbeddedValue(value.copy())
     self.target = target
     self.object = object
     self.refusal = refusal
@@ -31,6 +33,37 @@ final class UnreadableTable: HeapObject, RowTarget, ReadableRows, @unchecked Sen
   func append(_ columns: [Vector]) throws -> Int {
     try AccessGate.require(.insert, to: object)
     return try target.append(columns)
+  }
+}
+
+extension SessionContext {
+  /// Gives variables that hold a shared table the value that its name has for the user, after rights have changed.
+  func checkHeldTables() {
+    guard checkedShareCount != leases.changeCount else { return }
+    checkedShareCount = leases.changeCount
+    for slot in globals.names.indices {
+      let isHidden: Bool = globals.cells[slot].unreadableTable != nil
+      let value: Cell = globals.cells[slot].unreadableTable?.original.cell.copy() ?? globals.cells[slot].copy()
+      guard let table = value.tablesInMemory.first, let object = table.securedObjects.first,
+        let target = value.rowTarget
+      else { continue }
+      do {
+        try table.requireRightToRead()
+        if isHidden { globals.cells[slot] = value.copy() }
+      } catch {
+        globals.cells[slot] = Cell(object: UnreadableTable(value, target, as: object, refusal: error), kind: .resource)
+      }
+    }
+  }
+}
+
+extension Function {
+  /// Passes the gate for the shared tables among the arguments, except for one that only gets rows.
+  @inline(never)
+  func requireReadableTables(in call: borrowing Call) throws {
+    for index in 0..<call.count where call[index].heapKind == .table {
+      if index > 0 || name != "append!" && name != "tableInsert" { try call[index].table?.requireRightToRead() }
+    }
   }
 }
 

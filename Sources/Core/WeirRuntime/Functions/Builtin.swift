@@ -484,6 +484,7 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
       try call.state.pointee.checkAttention()
       return result
     }
+    if AccessGate.isActive { try requireReadableTables(in: call) }
     let result = try evaluate(call)
     // After an interruption the result is incomplete.
     try call.state.pointee.checkCancellation()

@@ -31,6 +31,7 @@ final class Elements: @unchecked Sendable {
     case .dictionary: kind = .vector(try value.unsafeObject(as: DictionaryObject.self).values)
     case .matrix: kind = .matrix(value.unsafeObject(as: MatrixObject.self))
     case .table:
+      try value.table?.requireRightToRead()
       let snapshot = value.unsafeObject(as: Table.self).snapshot
       kind = .table(snapshot, try RowDictionaries(names: snapshot.names))
     default: kind = .constant

@@ -369,7 +369,14 @@ private final class ViewAction: Action, GuardingAction {
     guard AccessGate.isActive, caller.name != owner else { return try body.run(frame) }
     let users = session.site.users
     if isDependency ? !users.isLimited(caller) : users.hasRight("VIEW_EXEC", to: name, for: caller) {
-      return try session.withViewOwner(owner) { try body.run(frame) }
+      let completion = try session.withViewOwner(owner) { try body.run(frame) }
+      // A shared table that the caller may not use is returned as a copy, which needs no right.
+      if case .returned = completion, let table = frame.locals[returnSlot].table, table.isShared,
+        (try? table.require(.describe)) == nil
+      {
+        frame.locals[returnSlot] = .table(Table(table.snapshot))
+      }
+      return completion
     }
     // The caller's own rights apply, so the code must be that of a user who has them all.
     guard !session.isLimited(viewOwner: owner) else {

@@ -150,6 +150,7 @@ extension SessionContext {
       }
       try site.services.settle()
       synchronizeVectors()
+      if AccessGate.isActive { checkHeldTables() }
       do { _ = try frame.running(at: action.location) { try action.run(frame) } } catch let error as ScriptError {
         throw hintingAtDatabase(error)
       }

@@ -85,6 +85,8 @@ package final class SessionContext: TableReader {
   package var shared: SharedObjects { site.shared }
   /// The pinned shared objects of this session.
   package private(set) lazy var leases = SharedLeases(site.shared)
+  /// The `changeCount` of the leases at the last `checkHeldTables`; -1 after a change of the user.
+  var checkedShareCount = -1
   /// Readers for built-ins that look up a column by key, one row per call.
   package let pointReaders = PointReaders()
   /// The site: state that several sessions share.

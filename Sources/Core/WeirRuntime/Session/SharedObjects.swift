@@ -114,7 +114,9 @@ package final class SharedObjects: @unchecked Sendable {
     do {
       try require(.read, to: name)
       try value.tablesInMemory.first?.require(.read)
-    } catch { value = Cell(object: UnreadableTable(target, as: secured(name), refusal: error), kind: .resource) }
+    } catch {
+      value = Cell(object: UnreadableTable(value, target, as: secured(name), refusal: error), kind: .resource)
+    }
     return count
   }
 

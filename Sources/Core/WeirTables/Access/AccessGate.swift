@@ -66,6 +66,14 @@ extension Table {
     for object in securedNames.withLock({ $0 }) { try AccessGate.require(access, to: object) }
   }
 
+  /// Passes the gate for reading a shared table, which a session may have held since it had the right.
+  @inline(__always)
+  package func requireRightToRead() throws { if isShared { try require(.read) } }
+
+  /// Whether a shortcut may read the rows without passing the gate.
+  @inline(__always)
+  var needsNoRight: Bool { !AccessGate.isActive || !isShared }
+
   /// The names that the table is shared or published under.
   package var securedObjects: [SecuredObject] { securedNames.withLock { $0 } }
 

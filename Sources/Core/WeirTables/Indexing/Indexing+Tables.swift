@@ -14,6 +14,7 @@ extension Indexing {
   }
 
   static func readTable(_ table: Table, _ index: borrowing Cell) throws -> Cell {
+    try table.requireRightToRead()
     // ``t[`x]`` reads a stream table too, as the tests of DolphinDB's Python client do. `t.x` does not.
     if index.areNames, !table.kind.isStream { try requireDirectAccess(table) }
     if index.tag == Cell.intTag || index.tag == Cell.longTag, index.rawInteger >= 0 {
@@ -23,6 +24,7 @@ extension Indexing {
   }
 
   static func readTable(_ table: Table, _ row: borrowing Cell, _ column: borrowing Cell) throws -> Cell {
+    try table.requireRightToRead()
     if row.areNames || column.areNames { try requireDirectAccess(table) }
     return try readTable(table.snapshot, row, column)
   }

@@ -91,6 +91,7 @@ extension Indexing {
       let table = value.unsafeObject(as: Table.self)
       let snapshot = table.snapshot
       guard let index = snapshot.existingColumnIndex(name) else { return nil }
+      try table.requireRightToRead()
       try requireDirectAccess(table)
       return .vector(snapshot.columns[index].sharingHeader())
     case .dictionary:

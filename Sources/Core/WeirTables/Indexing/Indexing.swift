@@ -115,7 +115,8 @@ package enum Indexing {
       guard end <= vector.count, !vector.isRowStructured else { return nil }
       return .vector(vector.slice(Int(first), Int(end - first)))
     case .table:
-      return value.raw.withObject(as: Table.self) { slices.rows(Int(first)..<Int(end), of: $0) }.map { .table($0) }
+      return value.raw.withObject(as: Table.self) { $0.needsNoRight ? slices.rows(Int(first)..<Int(end), of: $0) : nil }
+        .map { .table($0) }
     default: return nil
     }
   }

@@ -26,6 +26,7 @@ extension OperatorKernel {
       return .dictionary(
         try DictionaryObject(keys: try dictionary.keys, values: values, isOrdered: dictionary.isOrdered))
     case .table:
+      try value.table?.requireRightToRead()
       return .table(try NonKeyColumns(value.unsafeObject(as: Table.self)).map { try mapVector($1, name, body) })
     case .set, .function, .code, .instance, .resource:
       throw KernelError.operation("`\(name)` is not defined for a \(value.form)")

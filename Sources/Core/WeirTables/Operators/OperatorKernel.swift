@@ -28,7 +28,10 @@ package enum OperatorKernel {
     try requireData(operation, right)
     if left.isVoid, right.isVoid, [.and, .or, .orSign].contains(operation) { return .null(.bool) }
     switch max(rank(left), rank(right)) {
-    case .table: return try TableOperators.apply(operation, left, right)
+    case .table:
+      try left.table?.requireRightToRead()
+      try right.table?.requireRightToRead()
+      return try TableOperators.apply(operation, left, right)
     case .dictionary: return try DictionaryOperators.apply(operation, left, right)
     case .set: return try SetOperators.apply(operation.base, left, right)
     case .tuple: return try TupleOperators.apply(operation, left, right)

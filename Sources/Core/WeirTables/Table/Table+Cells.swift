@@ -3,7 +3,7 @@ extension Table {
   /// The value of a cell, read without a snapshot; nil when `Indexing` has to read it or report an error.
   /// - Parameter column: the exact name, or the index.
   package func cell(row: Int64, column: RawCell) -> Cell? {
-    guard kind == .regular || kind.overwrites else { return nil }
+    guard kind == .regular || kind.overwrites, needsNoRight else { return nil }
     let value = readInPlace { present -> RawCell? in
       guard let index = present.index(ofCell: row, column) else { return nil }
       return present.columns[index].cell(at: Int(row)).intoRaw()

@@ -596,7 +596,7 @@ package final class Table: HeapObject, Sendable {
   /// - Throws: as `snapshotForQuery`.
   package func requireReadable() throws {
     if kind == .regular, !waitsForWriters, writerLock.present?.isHeldByAnother == true { throw TableLock.conflict }
-    if isShared { try require(.read) }
+    try requireRightToRead()
   }
 
   /// Changes the present snapshot where it lies, so that buffers that no reader holds are written in place. Readers

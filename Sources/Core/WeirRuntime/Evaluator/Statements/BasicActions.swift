@@ -67,6 +67,11 @@ final class ShowAction: Action {
     if value.segmentedTable != nil, !(frame.session.output is any ClientOutput) {
       throw placed(KernelError.segmentedAccess)
     }
+    do { try value.table?.requireRightToRead() } catch {
+      // `append!` returns its table also to a user who may only insert.
+      if node.isCall { return .normal }
+      throw placed(error)
+    }
     do {
       if value.heapKind == .instance {
         try InstanceObject.show(value, by: "repr", in: frame.session) {
