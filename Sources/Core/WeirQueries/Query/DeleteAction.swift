@@ -49,6 +49,7 @@ final class DeleteAction: Action {
   private func change(_ frame: Frame) throws -> Completion {
     let value = isCompound ? try frame.table(table) : try table.eval(frame)
     do {
+      try ColumnArguments.requireRead(of: value, for: .delete(statement), scope, frame.session)
       try source?.requireFirst(value, of: "delete", frame)
       try source?.requireEqualOrLeftJoin()
       if let segmented = value.segmentedTable {

@@ -54,6 +54,7 @@ final class UpdateTableAction: Action {
   private func change(_ frame: Frame) throws -> Completion {
     let value = isCompound ? try frame.table(table) : try table.eval(frame)
     do {
+      try ColumnArguments.requireRead(of: value, for: .update(statement), scope, frame.session)
       let names = try statement.settings.map { try UpdateTableAction.columnName($0.column) }
       try source?.requireFirst(value, of: "update", frame)
       if let segmented = value.segmentedTable {

@@ -20,6 +20,8 @@ extension StatementRun {
     let context = try source.guarding(context(source.precision), conditions: statement.conditions)
       .counting(operands: statement.conditions)
     let search = try DeletionSearch(statement.conditions, source, context)
+    // A script function can keep the times and tags that it gets.
+    if context.caller?.isUsed == true { try site.require(.read, toAllOf: found) }
     func work() throws -> Int { try source.work(reading: search.ticks) }
     func delete() throws {
       try site.admitReaders(to: found.database, rowCount: work)
