@@ -131,7 +131,7 @@ def test_bad_messages_and_floods_leave_the_session_usable(connect: Connect) -> N
     assert (len(outputs), outputs[-2:]) == (2002, [{"kind": "text", "text": "7"}, {"kind": "omitted", "count": 3000}])
     for _ in range(200):
         page.send("hello")
-    assert all(page.answer("hello")["result"]["user"] == "guest" for _ in range(200))
+    assert all(page.answer("hello")["result"]["user"] == "admin" for _ in range(200))
 
 
 def test_an_unknown_name_in_the_editor_has_no_hint_about_the_home(connect: Connect) -> None:

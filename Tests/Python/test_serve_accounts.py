@@ -156,23 +156,8 @@ def test_requests_wait_in_order_while_a_worker_checks_their_password(server: Ser
     assert [answer.get("data", answer["code"]) for answer in answers] == [WRONG_PASSWORD, [[42]], WRONG_PASSWORD]
 
 
-def test_require_grants_closes_tables_that_nothing_names(server: Server) -> None:
-    server.start(password="secret").rows(PLANT + "createWideTable('shop', 'carts', 'id', LONG); 1")
-    server.rows("create user ann pass 'her-word'")
-    scripts = ["select v from d.t", "select * from loadWideTable('shop', 'carts')", "create database if not exists e"]
-    for script in scripts[:2]:
-        rows(server, script, ANN)
-    restart(server, "--require-grants")
-    for script in scripts:
-        refused(server, script, ANN)
-    server.rows("grant read on *.* to ann; alter user ann createdb 1")
-    for script in [*scripts, "create table e.t (ts timestamp, v int); insert into e.t values (1, 1)"]:
-        rows(server, script, ANN)
-    refused(server, "drop database d", ANN)
-
-
 def test_stored_code_keeps_the_rights_of_its_author(server: Server) -> None:
-    server.start(password="secret").rows(PAY + PLANT + "create user ann pass 'her-word'")
+    server.start(password="secret").rows(PAY + PLANT + "create user ann pass 'her-word'; grant all on d.* to ann")
     peek = f"def peek(x) {{ try {{ return x * 0 + ({WAGE}) }} catch (e) {{ return long(-x) }} }};\n"
     rows(server, peek + "create view d.w as select ts, peek(v) v from d.t", ANN)
     rows(server, peek + "create stream s trigger at_once into d.o as select ts, peek(v) v from d.t", ANN)
@@ -187,7 +172,9 @@ def test_stored_code_keeps_the_rights_of_its_author(server: Server) -> None:
     server.rows("grant(`ann, TABLE_READ, 'dfs://pay/t')")
     assert seen(4) == [100, 100]
     server.rows("drop user ann")
-    assert seen(5) == [-7, -7]
+    server.rows("insert into d.t values (5, 7)")
+    assert server.rows("select last(v) from d.o") == [[-7]]
+    refused(server, "select last(v) from d.w", {})
     server.stop()
     command = [str(server.binary), "--home", "home", "-c", "exec last(v) from d.w"]
     assert subprocess.run(command, cwd=server.directory, capture_output=True, text=True).stdout == "-7\n"
@@ -225,6 +212,7 @@ def test_the_sessions_of_a_locked_or_deleted_user_end(server: Server, ending: st
     assert "was locked or deleted" in errors[0]
     with pytest.raises(RuntimeError, match="was locked or deleted"):
         idle.run("drop database d")
+    server.rows("grant read on d.* to ann")
     assert rows(server, "select v from d.t", ANN) == [[7]]
 
 

@@ -198,7 +198,7 @@ def test_meta_messages_have_the_sources_of_virtual_tables(server: Server) -> Non
 
 
 def test_consumers_need_the_right_to_read(server: Server) -> None:
-    fill(server.start("--require-grants"))
+    fill(server.start())
     server.rows("create topic everything as database d; create user ann pass 'first-word1'")
     account = {"user": "ann", "password": "first-word1"}
     with pytest.raises(RuntimeError, match="Authentication failure"):

@@ -4,7 +4,8 @@ import Weir
 import WeirHost
 import WeirRuntime
 
-/// A user who is denied a table calls every built-in and statement with it. Nothing changes, and no row is seen.
+/// A user without a grant calls every built-in and statement with a table, and so does a guest. Nothing changes, and no
+/// row is seen.
 ///
 /// Arguments are chosen by the names of the parameters, so a new built-in is covered without an entry here.
 @Suite struct RightsTests {
@@ -39,6 +40,13 @@ import WeirRuntime
     Target(
       testDescription: "shared", value: "published", source: "published", database: "", table: "published",
       refused: ["append!", "dropStreamTable", "share", "size", "subscribeTable", "sum"]),
+    Target(
+      testDescription: "search", value: "indexed", source: "indexed", database: "", table: "people",
+      refused: ["append!", "loadSearchTable", "size", "tableInsert"]),
+    // The session has put this shared table into a dictionary before the `deny`.
+    Target(
+      testDescription: "held", value: "holder.t", source: "held", database: "", table: "listed",
+      refused: ["append!", "size", "sum", "toStdJson"]),
   ]
 
   /// Every table has this value, and no output for the user may have it.
@@ -55,11 +63,17 @@ import WeirRuntime
     wide = createWideTable("shop", "staff", "id", LONG, logHours=1)
     putRow(wide, 1, {wage: \(secret)})
     share streamTable(rows) as published
+    started = hape("start havenask")
+    indexed = createSearchTable("people", (select id, wage from rows), `id).append!(select id, wage from rows)
+    held = select * from rows
+    share held as listed
+    holder = {t: held}
+    create database own;
     rows = table(2024.01.01T00:00:00.000 + 0 5 as ts, 1 2 as id, 0 0 as wage)
     saveText(rows, "rows.csv")
     createUser("ann", "secret1")
-    deny("ann", DB_READ, ["plant", "shop"])
-    deny("ann", TABLE_READ, "published")
+    grant all on own.* to ann;
+    deny("ann", TABLE_READ, ["published", "listed"])
     go
 
     """
@@ -71,7 +85,7 @@ import WeirRuntime
       (select * from plant.staff), (select table_name from information_schema.ins_tables where db_name = "plant"),
       (select col_name from information_schema.ins_columns where db_name = "plant"),
       (select * from loadWideTable("shop", "staff")), (select * from published), getClusterDFSDatabases(),
-      getAllCatalogs()]
+      (select * from indexed order by id), (select * from listed), getAllCatalogs()]
     print("state " + concat(each(toStdJson, parts), " "))
 
     """
@@ -85,13 +99,18 @@ import WeirRuntime
   ]
 
   @Test(arguments: targets)
-  func aDeniedUserChangesAndSeesNothing(_ target: Target) throws {
+  func aUserWithoutAGrantChangesAndSeesNothing(_ target: Target) throws {
     let builtins = LanguageCatalog.declarations.filter { !Self.skipped.contains($0.name) }
     let calls = builtins.flatMap { builtin in Self.calls(of: builtin, target).map { (builtin.name, $0) } }
     let statements = Self.statements(target)
-    let attempts = (calls.map(\.1) + statements).map {
-      "print(\"next\")\ntry { runScript('\($0)') } catch (ex) { print(ex[1]) }\n"
+    let ofUser: [(String, String)] = calls + statements.map { ($0, $0) }
+    let expected = Set(target.refused + statements)
+    // A guest passes the same gate, so it repeats only the calls that reach it.
+    let ofGuest = ofUser.filter { expected.contains($0.0) }
+    var attempts = (ofUser + ofGuest).map {
+      "print(\"next\")\ntry { runScript('\($0.1)') } catch (ex) { print(ex[1]) }\n"
     }
+    attempts[ofUser.count] = "logout()\n" + attempts[ofUser.count]
     let script =
       Self.setUp + Self.state + "login(\"ann\", \"secret1\")\n" + attempts.joined()
       + "print(\"next\")\nlogin(\"admin\", \"123456\")\n" + Self.state
@@ -104,12 +123,14 @@ import WeirRuntime
     let before = try #require(parts[0].last)
     #expect(before.contains(Self.secret))
     #expect(parts[parts.count - 1].last == before)
-    var refused: Set<String> = []
-    for ((name, text), output) in zip(calls + statements.map { ($0, $0) }, parts.dropFirst()) {
-      #expect(!output.contains { $0.contains(Self.secret) }, "\(text)")
-      if output.contains(where: { $0.contains("<NoPrivilege>") }) { refused.insert(name) }
+    for (tried, outputs) in [(ofUser, parts.dropFirst()), (ofGuest, parts.dropFirst(1 + ofUser.count))] {
+      var refused: Set<String> = []
+      for ((name, text), output) in zip(tried, outputs) {
+        #expect(!output.contains { $0.contains(Self.secret) }, "\(text)")
+        if output.contains(where: { $0.contains("<NoPrivilege>") }) { refused.insert(name) }
+      }
+      #expect(expected.subtracting(refused).sorted() == [])
     }
-    #expect(Set(target.refused + statements).subtracting(refused).sorted() == [])
   }
 
   /// The call with its required arguments, with all that have a meaning here, and with the table at each position.
@@ -186,7 +207,7 @@ import WeirRuntime
         "drop table plant.staff", "drop database plant", "alter database plant keep 10d", "describe plant.staff",
         "show create table plant.staff", "create table plant.other (ts timestamp, v int)", "flush database plant",
         "create view plant.v as select * from plant.staff",
-        "create database own; create view own.v as select * from plant.staff",
+        "create view own.v as select * from plant.staff", "create database other",
         "create stream s into own.o as select _wstart, max(wage) w from plant.staff interval(1s)",
         "create topic wages as select wage from plant.staff",
       ]
@@ -194,6 +215,13 @@ import WeirRuntime
       return reading + changing + [
         "update published set wage = 0", "published.wage", "published[0]", "drop table published",
         "undef(`published, SHARED)", "share rows as published", "select * from objByName(`published)",
+      ]
+    case "search": return reading + ["delete from indexed", "searchSql(\"select wage from people\")"]
+    case "held":
+      return reading + [
+        "held.wage", "held[0]", "held[0:2]", "held[0, 2]", "for (row in held) print(row)",
+        "holder.t.wage", "holder.t[0]", "holder.t[0:2]", "holder.t[0, 2]", "holder.t", "holder.t + 0", "-holder.t",
+        "for (row in holder.t) print(row)",
       ]
     default: return reading
     }

@@ -4,7 +4,7 @@ import WeirRuntime
 import WeirTables
 
 @Suite struct SearchRightsTests {
-  @Test func aGrantClosesItsTableAndAllowsOneOperation() throws {
+  @Test func aGrantAllowsOneOperationOnOneTable() throws {
     let rig = try SearchRig()
     for name in ["t", "u"] {
       try rig.hape("create table -t \(name) -s \(SearchRig.schema)")
@@ -22,6 +22,8 @@ import WeirTables
     ] {
       #expect(ann.takingOverTask { rig.sql(query) }.contains("NoPrivilege"), "\(query)")
     }
+    #expect(ann.takingOverTask { rig.sql("select hits from u") }.contains("NoPrivilege"))
+    try users.changeRights(of: "ann") { try $0.grant("TABLE_READ", ["u"]) }
     #expect(ann.takingOverTask { rig.sql("select hits from u") } == "[[5]]")
     ann.takingOverTask { _ = rig.sql("insert into t (id, hits) values (2, 6)") }
     #expect(rig.sql("select hits from t order by hits limit 5") == "[[5],[6]]")

@@ -42,7 +42,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   private let watchOutput = WatchOutput()
   private let watcher: RemoteSession
   /// The user of `remote` after its last request.
-  private let user = Mutex(RemoteLogins.guest)
+  private let user: Mutex<String>
   private var language: LanguageServer?
   private var languageOutput: [JSONValue] = []
   /// Parses the messages, which is too much work for an event loop.
@@ -58,6 +58,8 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     self.version = version
     results = ConsoleResults()
     remote = link.server.makeSession(for: link.client, output: results)
+    if !remote.needsLogin { remote.context.user = UserDirectory.administrator }
+    user = Mutex(remote.context.user)
     remote.context.notices.keepPrints()
     watcher = link.server.makeSession(for: link.client, output: watchOutput)
     watcher.context.ignoresPortability = true
@@ -230,9 +232,12 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
       let (start, end) = (script.position(of: span.start), script.position(of: max(span.start, span.end)))
       range = .array([start.line, start.column, end.line, end.column].map(JSONValue.whole))
     }
+    let rendered: String = remote.context.principal.acting {
+      DiagnosticRenderer.render(error, in: link.server.site.sources)
+    }
     return [
       "kind": .string(error.kind.rawValue), "message": .string(error.text), "hint": error.hint.map(JSONValue.string),
-      "range": range, "rendered": .string(DiagnosticRenderer.render(error, in: link.server.site.sources)),
+      "range": range, "rendered": .string(rendered),
     ]
   }
 

@@ -11,7 +11,7 @@ struct AccessCheck {
   let owners: [String: String]
   /// The catalog of the object's database.
   let catalog: String?
-  /// Whether no right is needed, because no `grant` or `deny` names the object.
+  /// Whether no right is needed, as for a shared table that no `grant` or `deny` names.
   let isOpen: Bool
   /// Whether owners outlive the process.
   let knowsAllOwners: Bool
@@ -38,7 +38,7 @@ struct AccessCheck {
     }
     if access == .create, object.table == nil {
       let states = databaseStates(["DB_OWNER", "DB_MANAGE"])
-      return !states.contains(.deny) && (states.contains(.allow) || isOpen)
+      return !states.contains(.deny) && states.contains(.allow)
     }
     let ofTables = object.table == nil ? [] : [access == .drop ? "DBOBJ_DELETE" : "DBOBJ_CREATE"]
     return decide(databaseStates(["DB_MANAGE"] + ofTables) + (controlsUnownedDatabase ? [.allow] : []))
@@ -61,7 +61,11 @@ struct AccessCheck {
 
   private var databaseOwner: String? { owners[SecuredObject(object.kind, database: object.database).ownerKey] }
 
-  private var isOwner: Bool { [databaseOwner, owners[object.ownerKey], object.sharer].contains(user) }
+  /// A child table has the owner of its super table.
+  private var isOwner: Bool {
+    let table = SecuredObject(object.kind, database: object.database, table: object.superTable ?? object.table)
+    return [databaseOwner, owners[table.ownerKey], object.sharer].contains(user)
+  }
 
   /// `DB_OWNER` is for the databases of the user. Where owners end with the process, those of earlier ones count.
   private var controlsUnownedDatabase: Bool {

@@ -60,8 +60,11 @@ struct AccountSet: Sendable, Equatable {
   var groups: [String: Rights] = [:]
   /// The user who made an object, by `SecuredObject.ownerKey`.
   var owners: [String: String] = [:]
-  /// The objects that a `grant` has named. They stay closed after a `revoke`.
-  var grantedNames: Set<ObjectName> = []
+  /// The tables that a `grant` has named. A shared table of such a name stays closed after a `revoke`.
+  var grantedTables: Set<String> = []
+
+  /// Whether there is a user besides `admin` and `root`.
+  var hasUsers: Bool { users.values.contains { !$0.isBuiltIn } }
 
   /// The rights of a user together with those of the groups.
   func joinedRights(of account: Account) -> Rights {

@@ -24,7 +24,8 @@ final class AccountAction: Action {
     let isExact = statement.user.isQuoted || users.user(written) != nil || users.groupNames.contains(written)
     let name = isExact ? written : written.lowercased()
     guard session.isAdministrator || changesOwnPassword(of: name, in: session) else {
-      throw KernelError.noPrivilege("Only administrators change users and their privileges")
+      throw UserDirectory.refusal(
+        "Only administrators change users and their privileges", for: session.principal.identity)
     }
     session.matchedRowCount = 0
     switch statement.change {

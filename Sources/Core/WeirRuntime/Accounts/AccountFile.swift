@@ -27,8 +27,9 @@ struct AccountFile: Sendable {
       accounts.users = try decoder.entries { try Account(&$0, hasRounds: !isFirst) }
       accounts.groups = try decoder.entries { try Rights(&$0) }
       accounts.owners = try decoder.entries { try $0.text() }
-      accounts.grantedNames.formUnion(try decoder.nameSet().map { ObjectName.database($0) })
-      accounts.grantedNames.formUnion(try decoder.nameSet().map { ObjectName.table($0) })
+      // The format has a list of granted databases, which has no effect.
+      _ = try decoder.nameSet()
+      accounts.grantedTables = try decoder.nameSet()
       return accounts
     }
   }
@@ -42,15 +43,8 @@ struct AccountFile: Sendable {
     encoder.add(entries: accounts.users) { $1.encode(into: &$0) }
     encoder.add(entries: accounts.groups) { $1.encode(into: &$0) }
     encoder.add(entries: accounts.owners) { $0.add($1) }
-    var (databases, tables): (Set<String>, Set<String>) = ([], [])
-    for granted in accounts.grantedNames {
-      switch granted {
-      case .database(let name): databases.insert(name)
-      case .table(let name): tables.insert(name)
-      }
-    }
-    encoder.add(names: databases)
-    encoder.add(names: tables)
+    encoder.add(names: [])
+    encoder.add(names: accounts.grantedTables)
     // The keys let a reader try passwords against them. The draft passes its permissions on to the file.
     _ = try onDisk { try home.disk.open(try home.disk.followingLinks(path) + ".tmp", .ownerOnly) }
     try home.inventory.noteCreation(of: path)

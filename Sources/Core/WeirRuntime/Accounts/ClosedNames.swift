@@ -1,26 +1,6 @@
 import WeirTables
 
-/// A name in a `grant` or `deny`, as it was written. One that ends with `*` stands for all that begin like it.
-enum ObjectName: Sendable, Hashable {
-  case database(String)
-  case table(String)
-
-  /// Nil for a right to other things, such as `VIEW_EXEC`.
-  init?(_ name: String, of right: String) {
-    if right.hasPrefix("TABLE_") {
-      self = .table(name)
-    } else if right.hasPrefix("DB") {
-      self = .database(name)
-    } else {
-      return nil
-    }
-  }
-}
-
 extension SecuredObject.Kind {
-  /// Whether all accounts may use an object until a `grant` or `deny` names it.
-  var startsOpen: Bool { self != .partitioned && self != .catalog }
-
   /// The form in which names of this kind are compared.
   func normalized(_ name: String) -> String {
     switch self {
@@ -44,57 +24,40 @@ extension SecuredObject {
   var ownerKey: String { kind.rawValue + " " + name }
 }
 
-/// An index of the objects that a `grant` or `deny` has named, which are closed to users without a right.
+/// An index of the tables that a `grant` or `deny` has named, where that name alone changes who may use them.
 struct ClosedNames: Sendable {
   private struct Patterns {
     var names: Set<String> = []
     var prefixes: [String] = []
 
-    mutating func insert(_ name: String) {
-      if name.hasSuffix("*") { prefixes.append(String(name.dropLast())) } else { names.insert(name) }
-    }
-
-    func matches(_ name: String) -> Bool { names.contains(name) || prefixes.contains { name.hasPrefix($0) } }
-
-    /// Whether a pattern matches some name that begins with `start`.
-    func matchesAny(after start: String) -> Bool {
-      matches(start) || (Array(names) + prefixes).contains { $0.hasPrefix(start) }
-    }
-  }
-
-  private var databases: [SecuredObject.Kind: Patterns] = [:]
-  private var tables: [SecuredObject.Kind: Patterns] = [:]
-
-  init(_ accounts: AccountSet) {
-    var named = accounts.grantedNames
-    for rights in accounts.users.values.map(\.rights) + Array(accounts.groups.values) {
-      for (right, names) in rights.denied { named.formUnion(names.compactMap { ObjectName($0, of: right) }) }
-    }
-    for kind in SecuredObject.Kind.allCases where kind.startsOpen {
-      for object in named {
-        switch object {
-        case .database(let name): databases[kind, default: Patterns()].insert(kind.normalized(name))
-        case .table(let name): tables[kind, default: Patterns()].insert(kind.normalized(name))
-        }
+    /// A name that ends with `*` stands for all that begin like it.
+    init(_ written: Set<String>, of kind: SecuredObject.Kind) {
+      for name in written.map(kind.normalized) {
+        if name.hasSuffix("*") { prefixes.append(String(name.dropLast())) } else { names.insert(name) }
       }
     }
   }
 
-  /// The names in `grant` and `deny` that may mean tables of a time-series database, without the database.
-  func seriesTables(in database: String) -> (names: Set<String>, prefixes: [String]) {
-    guard let patterns = tables[.series] else { return ([], []) }
-    let start = SecuredObject.Kind.series.normalized(database) + "."
-    let inside = { (name: String) in name.hasPrefix(start) ? String(name.dropFirst(start.count)) : nil }
-    return (Set(patterns.names.compactMap(inside)), patterns.prefixes.compactMap(inside))
+  private let shared: Patterns
+  private let deniedSeries: Patterns
+
+  init(_ accounts: AccountSet) {
+    var denied: Set<String> = []
+    for rights in accounts.users.values.map(\.rights) + Array(accounts.groups.values) {
+      for (right, names) in rights.denied where right.hasPrefix("TABLE_") { denied.formUnion(names) }
+    }
+    shared = Patterns(denied.union(accounts.grantedTables), of: .shared)
+    deniedSeries = Patterns(denied, of: .series)
   }
 
-  /// A database counts as closed when one of its tables is: dropping it would remove that table.
-  func contains(_ object: SecuredObject) -> Bool {
-    let kind = object.kind
-    if let database = object.database, databases[kind]?.matches(kind.normalized(database)) == true { return true }
-    guard let patterns = tables[kind] else { return false }
-    guard object.table != nil else { return patterns.matchesAny(after: kind.normalized(object.path(""))) }
-    // The name of a shared table has no node.
-    return object.tableNames.contains { patterns.matches(kind == .shared ? $0 : kind.normalized($0)) }
+  /// The names in a `deny` that may mean tables of a time-series database, without the database.
+  func seriesTables(in database: String) -> (names: Set<String>, prefixes: [String]) {
+    let start = SecuredObject.Kind.series.normalized(database) + "."
+    let inside = { (name: String) in name.hasPrefix(start) ? String(name.dropFirst(start.count)) : nil }
+    return (Set(deniedSeries.names.compactMap(inside)), deniedSeries.prefixes.compactMap(inside))
+  }
+
+  func contains(sharedTable name: String) -> Bool {
+    shared.names.contains(name) || shared.prefixes.contains { name.hasPrefix($0) }
   }
 }

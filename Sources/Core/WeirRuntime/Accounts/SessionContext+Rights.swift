@@ -29,9 +29,10 @@ extension SessionContext {
   package var identityOfStoredCode: Identity {
     let present = principal.identity
     var stored = Identity()
-    stored.user = present.name
     stored.isRemote = present.isRemote
     stored.author = site.users.isLimited(present) ? present.name : nil
+    // The code of a guest with all rights keeps them when a user is created, as it does after a restart.
+    if stored.author != nil || present.name != RemoteLogins.guest { stored.user = present.name }
     return stored
   }
 
@@ -40,8 +41,7 @@ extension SessionContext {
   /// - Throws: `.value` unless the user of this session is an administrator.
   package func requireAdministrator(_ function: String, hint: String? = nil) throws {
     guard !isAdministrator else { return }
-    let refusal = KernelError.noPrivilege("Only administrators execute function \(function)")
-    throw KernelError(refusal.kind, refusal.text, hint: hint, cause: refusal.cause)
+    throw UserDirectory.refusal("Only administrators execute function \(function)", hint: hint, for: principal.identity)
   }
 
   /// The body of a function that a user with limited rights wrote. It gets no more rights than that user has: neither
@@ -93,13 +93,25 @@ enum AuthorMark {
   }
 }
 
+extension Principal {
+  package var isAdministrator: Bool { (policy as? UserDirectory)?.isAdministrator(identity) != false }
+}
+
+extension SourceText {
+  /// Whether the text was stored with another user's function view, and the user of the task is no administrator.
+  var isHiddenFromCaller: Bool {
+    guard let owner = (origin as? StoredUnit)?.header.owner, !owner.isEmpty, let caller = Principal.current else {
+      return false
+    }
+    return caller.identity.name != owner && !caller.isAdministrator
+  }
+}
+
 extension JobRequest {
   /// Whether the user of the calling task may see and stop this job: its author, or an administrator.
   package var isOfCaller: Bool {
     guard AccessGate.isActive, let caller = Principal.current else { return true }
-    let identity = caller.identity
-    return identity.name == call.factory.identity.name
-      || (caller.policy as? UserDirectory)?.isAdministrator(identity) != false
+    return caller.identity.name == call.factory.identity.name || caller.isAdministrator
   }
 
   /// - Throws: `.value` for the job of another user.

@@ -3,10 +3,11 @@ import WeirTables
 
 /// The class of rights that an identity has.
 enum Standing {
-  /// All rights: `admin`, `root`, and names that no script has made.
+  /// All rights: `admin`, `root`, local names that no script has made, and a guest while no user exists.
   case unlimited
+  /// A user, or a guest, who has an account without rights.
   case account(Account)
-  /// Stored code whose author has no usable account. It may read the tables that are open to all.
+  /// Stored code whose author has no usable account. It may read the tables that are open to all in this process.
   case orphaned
   /// No rights: a locked or deleted user, or a guest where a login is required.
   case barred
@@ -26,10 +27,11 @@ extension UserDirectory: AccessPolicy {
       return !account.isLocked ? .account(account) : isStored ? .orphaned : .barred
     }
     if isStored { return .orphaned }
-    // A guest stores function views only on a server without logins, and has all rights there.
+    // A guest can store function views only while it has all rights.
     if identity.viewOwner == RemoteLogins.guest { return .unlimited }
     let needsAccount = identity.isRemote && settings.password != nil && !isFixed(name)
-    return needsAccount || state.deleted.contains(name) ? .barred : .unlimited
+    if needsAccount || state.deleted.contains(name) { return .barred }
+    return name == RemoteLogins.guest && state.accounts.hasUsers ? .account(Account()) : .unlimited
   }
 
   /// Whether an identity lacks some rights.
@@ -68,7 +70,7 @@ extension UserDirectory: AccessPolicy {
     guard identity.name != Self.administrator else { return nil }
     // Most calls end here: an append to a shared table asks for each row.
     let limits = self.state.withLock { state -> (State, Standing, Bool)? in
-      let isOpen = !isProtected && self.isOpen(object, in: state)
+      let isOpen = !isProtected && self.isOpen(object, for: access, in: state)
       // Rights to all tables say nothing about a shared table until it is named.
       if isOpen, object.kind == .shared { return nil }
       let standing = self.standing(of: identity, in: state)
@@ -88,12 +90,19 @@ extension UserDirectory: AccessPolicy {
     case .orphaned: if isOpen, access == .read || access == .describe { return nil }
     case .unlimited, .barred: break
     }
-    return KernelError.noPrivilege("Not granted to \(Self.action(access, object))")
+    return Self.refusal("Not granted to \(Self.action(access, object))", for: identity)
+  }
+
+  /// A `<NoPrivilege>` error, which tells a guest to log in.
+  static func refusal(_ text: String, hint: String? = nil, for identity: Identity) -> KernelError {
+    let error = KernelError.noPrivilege(text)
+    let login = identity.name == RemoteLogins.guest ? "a guest has no privileges once a user exists; log in" : nil
+    return KernelError(error.kind, error.text, hint: login ?? hint, cause: error.cause)
   }
 
   /// A test for the children of a super table that have rights of their own, by their names.
   /// - Parameter isSuperTable: whether a name is that of a super table of the same database.
-  /// - Returns: nil when no `grant` or `deny` can mean one of the children alone.
+  /// - Returns: nil when no `deny` can mean one of the children alone.
   package func namedChildren(
     of superTable: String, in database: String, isSuperTable: (String) -> Bool
   ) -> ((String) -> Bool)? {
@@ -108,13 +117,19 @@ extension UserDirectory: AccessPolicy {
     }
   }
 
-  private func isOpen(_ object: SecuredObject, in state: State) -> Bool {
-    guard object.kind.startsOpen, !state.closed.contains(object) else { return false }
-    // The tables of stream graphs start closed. A name that no table has is free for everyone.
-    if object.sharer != nil, GraphHooks.isTableName(object.name) || state.protectedTables.contains(object.name) {
-      return false
+  private func isOpen(_ object: SecuredObject, for access: TableAccess, in state: State) -> Bool {
+    switch object.kind {
+    case .partitioned, .catalog: return false
+    // Only stored code can lack rights in a process that has never had accounts.
+    case .series, .wide, .search: return settings.password == nil && !state.accounts.hasUsers && state.deleted.isEmpty
+    case .shared:
+      guard !state.closed.contains(sharedTable: object.name) else { return false }
+      // The tables of stream graphs start closed, and their graphs guard their names.
+      guard !GraphHooks.isTableName(object.name) else { return object.sharer == nil }
+      // Everyone may share a table under a free name.
+      guard object.sharer != nil else { return !requiresGrants || access == .create }
+      return !requiresGrants && !state.protectedTables.contains(object.name)
     }
-    return object.kind == .shared || (!settings.requiresGrants && damage == nil)
   }
 
   private static func action(_ access: TableAccess, _ object: SecuredObject) -> String {
@@ -182,12 +197,16 @@ extension UserDirectory: AccessPolicy {
   package func noteCreation(of object: SecuredObject, by identity: Identity) throws {
     // Without the file, a partitioned database without an owner is one of an earlier process.
     let isRecorded = isLimited(identity) || (!isDurable && object.kind == .partitioned && object.table == nil)
-    let owner = isRecorded ? identity.name : nil
-    guard state.withLock({ $0.accounts.owners[object.ownerKey] }) != owner else { return }
+    let owners = state.withLock { $0.accounts.owners }
+    // The owner of a database needs no record for each table.
+    let database = SecuredObject(object.kind, database: object.database)
+    let isImplied = object.table != nil && owners[database.ownerKey] == identity.name
+    let owner = isRecorded && !isImplied ? identity.name : nil
+    guard owners[object.ownerKey] != owner else { return }
     try change { $0.accounts.owners[object.ownerKey] = owner }
   }
 
-  /// Rights to a partitioned database end with it. Other objects would be open again without them, so theirs stay.
+  /// Rights to a partitioned database end with it. The names of other objects may mean several kinds, so theirs stay.
   package func noteRemoval(of object: SecuredObject) throws {
     guard state.withLock({ $0.accounts != AccountSet() }) else { return }
     let tables = SecuredObject(object.kind, database: object.database, table: "").ownerKey

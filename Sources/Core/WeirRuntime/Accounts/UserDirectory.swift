@@ -5,7 +5,8 @@ import WeirTables
 /// The users and groups of a site, and their rights. With a password file they are kept in the home (`AccountFile`);
 /// otherwise they end with the process.
 ///
-/// Users that no script has made, `admin` among them, have all rights. A script without `createUser` meets no checks.
+/// `admin` and `root` have all rights, and so has a guest until a user exists. A script without `createUser` meets no
+/// checks.
 package final class UserDirectory: Sendable {
   struct State {
     var accounts = AccountSet()
@@ -63,6 +64,8 @@ package final class UserDirectory: Sendable {
   }
 
   package var isDurable: Bool { file != nil }
+  /// Whether shared tables and engines are protected from the start.
+  package var requiresGrants: Bool { settings.requiresGrants }
 
   /// Calls `observer` after each change of accounts or rights.
   package func observe(_ observer: @escaping @Sendable () -> Void) { observers.withLock { $0.append(observer) } }
@@ -272,9 +275,8 @@ package final class UserDirectory: Sendable {
         if isStartScript { return }
         throw KernelError.value("Invalid grant: grant \(conflict.objects) and [deny *] are in conflict")
       }
-      for (right, names) in rights.allowed {
-        state.accounts.grantedNames.formUnion(
-          names.filter { !$0.hasPrefix("dfs://") }.compactMap { ObjectName($0, of: right) })
+      for (right, names) in rights.allowed where right.hasPrefix("TABLE_") {
+        state.accounts.grantedTables.formUnion(names.filter { !$0.hasPrefix("dfs://") })
       }
       if state.accounts.users[name] != nil {
         state.accounts.users[name]?.rights = rights
@@ -282,6 +284,14 @@ package final class UserDirectory: Sendable {
         state.accounts.groups[name] = rights
       }
     }
+  }
+}
+
+extension Site {
+  /// Whether the data directory has accounts that this site has not loaded. A file that cannot be read may have some.
+  package var hasUnloadedAccounts: Bool {
+    let file = AccountFile(besides: databases)
+    return !users.isDurable && (try? host.disk.exists(file.path)) == true && (try? file.read())?.hasUsers != false
   }
 }
 

@@ -114,7 +114,7 @@ extension SessionContext {
   package func controlsClients(of owner: String) -> Bool {
     let user = principal.identity.name
     if user == owner || user == UserDirectory.administrator || user == "root" { return true }
-    return user == RemoteLogins.guest && !site.logins.areRequired
+    return user == RemoteLogins.guest && isAdministrator
   }
 
   package static func isIdentifier(_ name: String) -> Bool {

@@ -9,7 +9,7 @@ package struct RemoteSettings: Sendable {
   package var password: String?
   /// Computes the keys of a password. With it and a password file, accounts are kept in the home.
   package var hashing: (any PasswordHashing)?
-  /// Whether time-series, wide and search tables are closed also when no `grant` or `deny` names them.
+  /// Whether shared tables and engines are closed also when no `grant` or `deny` names them.
   package var requiresGrants = false
   package var files = FileRules()
   /// The addresses, as `host:port`, under which the server listens.

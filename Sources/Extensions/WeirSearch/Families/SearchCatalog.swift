@@ -74,7 +74,10 @@ package enum SearchCatalog {
         let (secured, definition) = (
           SecuredObject(.search, table: name), SearchTableDefinition(schemaText: schema, shardCount: shards)
         )
-        try AccessGate.require(.create, to: secured)
+        // A search table belongs to no database, so the right to create databases covers it.
+        let asDatabase = SecuredObject(.search, database: name)
+        let mayCreateDatabases = try AccessGate.permits(.create, to: asDatabase)
+        try AccessGate.require(.create, to: mayCreateDatabases ? asDatabase : secured)
         for warning in try site.backend().create(name, definition) {
           call.session.site.settings.notify("hape: " + warning)
         }

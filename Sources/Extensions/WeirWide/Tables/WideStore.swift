@@ -59,8 +59,15 @@ final class WideStore: @unchecked Sendable {
       let schema = manifest.schema
       _ = try home.open()
       if let table = try table(schema.name, in: schema.instance, fileBytes: fileBytes) { return (table, false) }
+      // The first table of an instance creates that instance, which the right to create databases allows.
+      let instance = SecuredObject(.wide, database: schema.instance)
+      if try !AccessGate.permits(.create, to: schema.secured), try AccessGate.permits(.create, to: instance),
+        try home.disk.paths(in: self.directory(schema.instance), of: .directory).isEmpty
+      {
+        try AccessGate.noteCreation(of: instance)
+      }
       try AccessGate.require(.create, to: schema.secured)
-      let directory = directory(schema.instance, schema.name)
+      let directory = self.directory(schema.instance, schema.name)
       try home.inventory.noteCreation(of: WideManifest.path(in: directory))
       // A drop that was cut short may have left files.
       try WideManifest.files(in: directory, on: home.disk).remove()

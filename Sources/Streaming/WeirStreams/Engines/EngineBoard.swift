@@ -100,6 +100,7 @@ package final class EngineBoard: SiteService, Sendable {
   package func named(_ name: String) throws -> any NamedEngine {
     guard let engine = own(name) ?? outer?.own(name) else { throw EngineBoard.unknown(name) }
     try (engine as? StreamEngine)?.pipelineNode.owner?.requireControl(of: name)
+    try engine.requireGrant(.insert)
     return engine
   }
 
@@ -119,6 +120,7 @@ package final class EngineBoard: SiteService, Sendable {
   package func remove(_ name: String) throws {
     for engine in own(name).map({ [$0] }) ?? allNamed.filter({ $0.pipeline == name }) {
       try (engine as? StreamEngine)?.require(.drop)
+      try engine.requireGrant(.drop)
     }
     if let node = ((own(name) ?? own(name + "0")) as? StreamEngine)?.pipelineNode {
       try node.owner?.requireControl(of: name)

@@ -24,6 +24,14 @@ extension NamedEngine {
   package var pipeline: String? { nil }
   package func didDrop() throws {}
   package func didClose() {}
+
+  /// Passes the gate for an engine that is no `StreamEngine`. Only `--require-grants` protects it.
+  func requireGrant(_ access: TableAccess) throws {
+    guard !(self is StreamEngine), (Principal.current?.policy as? UserDirectory)?.requiresGrants == true else { return }
+    var object = SecuredObject(.shared, table: name)
+    object.sharer = user
+    try AccessGate.require(access, to: object)
+  }
 }
 
 /// An engine that is no `StreamEngine`, and makes its own row of `getStreamEngineStat`.

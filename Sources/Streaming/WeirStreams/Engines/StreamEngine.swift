@@ -126,8 +126,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The creator's name, or the administrator's once the creator's account is deleted.
   private let owner: @Sendable () -> String
   private let lineage = RowLineage()
-  /// Whether other users need a right for it, after `addAccessControl`.
-  private let isProtected = Atomic(false)
+  /// Whether other users need a right for it: after `addAccessControl`, and with `--require-grants`.
+  private let isProtected: Atomic<Bool>
 
   /// Never called; the compiler would make one that calls itself.
   override init() { preconditionFailure("an engine is made from its definition") }
@@ -154,6 +154,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     states = definition.statesBehind.isEmpty ? own : own.map { PipelineStates(parts: [$0] + definition.statesBehind) }
     user = session.user
     author = session.principal.copy()
+    isProtected = Atomic(session.site.users.requiresGrants)
     confinement = EngineConfinement(of: session)
     let (users, creator) = (session.site.users, author.identity.name)
     let created: Int64? = users.user(creator)?.created

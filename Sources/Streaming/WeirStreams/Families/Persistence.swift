@@ -63,6 +63,7 @@ extension StreamCatalog {
         guard let name = sharedName(of: table, in: call.session), try board.hasFiles(of: name) else {
           throw notPersisted
         }
+        try board.requireFiles(of: name)
         try board.removeFiles(of: name)
       }
       return .missing

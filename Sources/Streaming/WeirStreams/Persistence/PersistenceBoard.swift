@@ -14,6 +14,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   private let offsetFolder: OffsetFolder
   private let notify: @Sendable (String) -> Void
   private let retries: RetryScheduler
+  private let requiresGrants: Bool
   private let workers: [PersistenceWorker]
   /// Held while a table gets files or loses them.
   private let monitor = Monitor()
@@ -22,6 +23,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   private init(_ session: SessionContext, _ retries: RetryScheduler) throws {
     self.retries = retries
     let site = session.site
+    requiresGrants = site.users.requiresGrants
     let settings = try PersistenceSettings(site.settings)
     let (host, notify) = (site.host, site.settings.notify)
     (self.settings, self.host, isReadOnly, self.notify) = (settings, host, site.settings.isReadOnly, notify)
@@ -55,6 +57,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     let directory = try directory(of: name)
     try monitor.withLock {
       guard table.sink == nil, tables[name] == nil else { throw PersistenceBoard.isPersisted }
+      if let files = securedFiles(of: name), try !hasFiles(of: name) { try AccessGate.noteCreation(of: files) }
       let schema = StreamCheck.schema(in: directory)
       if try inventory.noteCreation(of: schema) {
         notify("weir: \(name): the rows of earlier runs are missing, with their directory '\(directory)'")
@@ -99,8 +102,20 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
       throw KernelError.value("The stream table must be empty to enable persistence.")
     }
     if try StreamFiles.hasTable(directory, on: host.disk) {
+      try requireFiles(of: name)
       try StreamSchema.requireSame(try table.columnShape(), as: name, in: directory, on: host.disk)
     }
+  }
+
+  /// Passes the gate for the rows of earlier runs. Sharing a table under their name gives no right to them.
+  func requireFiles(of name: String) throws {
+    guard let files = securedFiles(of: name) else { return }
+    for access in [TableAccess.read, .delete] { try AccessGate.require(access, to: files) }
+  }
+
+  /// Nil where the files need no owner: shared tables start open, and a stream graph keeps its own owner.
+  private func securedFiles(of name: String) -> SecuredObject? {
+    requiresGrants && !GraphHooks.isTableName(name) ? SecuredObject(.shared, table: name) : nil
   }
 
   private static func greeting(_ name: String, _ rowCount: Int) -> String {
@@ -179,6 +194,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   /// - Throws: `.io`, also where another process has it.
   func removeFiles(of name: String) throws {
     try StreamFiles.remove(try directory(of: name), of: name, from: inventory, on: host.disk)
+    try AccessGate.noteRemoval(of: SecuredObject(.shared, table: name))
   }
 
   /// The names of tables on disk that are not open, in alphabetical order.

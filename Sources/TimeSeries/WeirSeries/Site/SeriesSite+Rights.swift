@@ -51,12 +51,14 @@ extension SeriesSite {
     return site.users.namedChildren(of: family.name, in: family.database.name) { family.database.superTable($0) != nil }
   }
 
-  /// Checks all effects of a statement before any of them is written, and makes the user the owner of new databases.
+  /// Checks all effects of a statement before any of them is written, and makes the user the owner of new objects.
   func requireRights(for effects: [SeriesEffect]) throws {
     // The creator of a database or table may also set it up in the same statement.
-    var created: Set<String> = []
+    var created: [SecuredObject] = []
     for effect in effects {
-      guard let (access, object) = requirement(of: effect), !created.contains(object.database ?? "") else { continue }
+      guard let (access, object) = requirement(of: effect) else { continue }
+      defer { if access == .create { created.append(object) } }
+      guard !created.contains(.series(object.database ?? "")) else { continue }
       try require(access, to: object)
       if case .alter(let path, _) = effect, let table = found(path) { try require(access, toAllOf: table) }
       // A `ttl` drops its table.
@@ -68,12 +70,11 @@ extension SeriesSite {
       switch effect {
       // Columns and comment tie a mirror to its source, so a change of them could open it.
       case .alter(let path, _), .setOptions(let path, _): try requireMirroredSources(of: found(path))
-      case .createDatabase(let name, _, _): created.insert(name)
       default: break
       }
     }
-    // The owner is recorded first, so that no crash leaves a new database with the owner of an earlier one.
-    for name in created { try AccessGate.noteCreation(of: .series(name)) }
+    // The owner is recorded first, so that no crash leaves a new object with the owner of an earlier one.
+    for object in created { try AccessGate.noteCreation(of: object) }
   }
 
   /// Nil for an effect that needs no right of its own.
