@@ -43,7 +43,7 @@ package enum DiagnosticRenderer {
   private static func excerpt(
     _ span: SourceSpan, in sources: SourceLibrary, heading: String, _ style: DiagnosticStyle
   ) -> [String] {
-    guard let source = sources[span] else { return [heading] }
+    guard let source = sources[span], !source.isHiddenFromCaller else { return [heading] }
     let (line, column) = source.position(of: span.start)
     // The call that takes a password may begin on an earlier line.
     let lines = Secrets.masked((line - 20...line).map { source.line($0) }.joined(separator: "\n")).utf8

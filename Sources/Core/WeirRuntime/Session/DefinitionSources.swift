@@ -32,6 +32,9 @@ struct DefinitionSources {
   mutating func add(_ function: Function) throws {
     try NestingLimit.checkStack()
     if function is BuiltinFunction && !isOfHost(function) || function is UnbuiltFunction { return }
+    guard (function as? ScriptFunction)?.definition.source.isHiddenFromCaller != true else {
+      throw KernelError.noPrivilege("The text of `\(function.maskedName)` belongs to the function view of another user")
+    }
     let home = try session.home(of: function)
     if let home, !home.isScript { return try add(home) }
     switch function {

@@ -20,7 +20,9 @@ extension AdminCatalog {
     }.callable(by: .unrestricted),
     Builtin("getFunctionViews()") { call in
       let session = call.session
-      let views = try session.site.functionViews.all(on: session.site.host.disk)
+      let views = try session.site.functionViews.all(on: session.site.host.disk).filter {
+        session.isAdministrator || $0.owner == session.principal.identity.name
+      }
       let rows = views.flatMap { view in session.functions(of: view).map { (view, $0.name, $0.text) } }
       let created = try Vector.empty(.timestamp, capacity: rows.count)
       for (view, _, _) in rows {
