@@ -18,7 +18,17 @@ import struct NIOCore.ByteBuffer
   func bindsOffLoopbackOnlyWithAPassword(address: String, password: String?, isAllowed: Bool) throws {
     var options = ServerOptions()
     try options.set("--bind", to: address)
+    try options.set("--no-tls", to: "")
     #expect((options.bindingRefusal(password: password) == nil) == isAllowed)
+  }
+
+  @Test func bindsOffLoopbackOnlyWithTLSOrItsWaiver() throws {
+    var options = ServerOptions()
+    #expect(options.bindingRefusal(password: "correct horse") == nil)
+    try options.set("--bind", to: "0.0.0.0")
+    #expect(options.bindingRefusal(password: "correct horse")?.contains("--no-tls") == true)
+    try options.set("--tls-cert", to: "server.pem")
+    #expect(options.bindingRefusal(password: "correct horse") == nil)
   }
 
   @Test func decodesQueryStrings() {

@@ -19,17 +19,19 @@ extension Subcommand {
   ]
 
   static let servingOptions = [
-    SubcommandOption("--bind ADDRESS", "listen on this address (127.0.0.1); others need --password-file"),
+    SubcommandOption("--bind ADDRESS", "listen on this address (127.0.0.1); others need --password-file and TLS"),
     SubcommandOption("--port N|off", "the port of DolphinDB's protocol (8848); 0 takes a free one"),
     SubcommandOption("--rest-port N|off", "the port of TDengine's REST, WebSocket and line protocol (6041)"),
     SubcommandOption("--tablestore-keys FILE", "serve Tablestore's clients; FILE has lines ACCESS_ID SECRET"),
     SubcommandOption("--tablestore-port N", "the port of that endpoint (8085)"),
     SubcommandOption("--password-file FILE", "require a login; the first line is the password of admin and root"),
+    SubcommandOption("--ignore-accounts", "serve a data directory without its stored accounts and their protection"),
     SubcommandOption("--tls-cert FILE", "require TLS on all ports; FILE has the certificate and its chain, as PEM"),
     SubcommandOption("--tls-key FILE", "the private key of that certificate, as PEM without a passphrase"),
+    SubcommandOption("--no-tls", "let --bind serve a network without encryption"),
     SubcommandOption("--search DIR", "start the search cluster of DIR/global.conf, with its port (45800)"),
     SubcommandOption("--log-requests", "write a line of JSON for each request to standard error"),
-    SubcommandOption("--require-grants", "require privileges for time-series, wide and search tables too"),
+    SubcommandOption("--require-grants", "require privileges for shared tables and stream engines too"),
     SubcommandOption("--allow-files DIR", "let clients read and write files below DIR; may be repeated"),
     SubcommandOption("--allow-origin ORIGIN", "accept requests from web pages of ORIGIN; may be repeated"),
     SubcommandOption("--time-limit SECONDS", "stop a request after this time (no limit)"),
@@ -59,6 +61,10 @@ private struct ServeRequest {
     }
     guard (options.certificateFile == nil) == (options.keyFile == nil) else {
       throw UsageError(description: "'--tls-cert' and '--tls-key' need each other")
+    }
+    for (one, other) in [("--no-tls", "--tls-cert"), ("--ignore-accounts", "--password-file")]
+    where arguments[one] != nil && arguments[other] != nil {
+      throw UsageError(description: "'\(one)' and '\(other)' exclude each other")
     }
     guard options.tablestoreKeyFile != nil || arguments["--tablestore-port"] == nil else {
       throw UsageError(description: "'--tablestore-port' needs '--tablestore-keys'")
@@ -123,10 +129,12 @@ extension CommandLineTool {
     let plan = try clusterPlan()
     let nodePorts = try plan.map { try NodePorts($0, options, main: native, resources) }
     if let native { site.remote.addresses = [native.endpoint, "localhost:\(native.port)", "127.0.0.1:\(native.port)"] }
-    if !options.isLoopback, tls == nil {
-      streams.report("weir: there is no TLS, so passwords and data travel in the clear; give --tls-cert and --tls-key")
-    }
     guard let engine = engine(of: request.script) as? SessionEngine else { return .usage }
+    guard options.ignoresAccounts || !engine.session.site.hasUnloadedAccounts else {
+      throw UsageError(
+        description: "the data directory '\(site.directory)' has accounts, so it needs --password-file; "
+          + "--ignore-accounts serves it without them, and opens all its tables")
+    }
     let server = WorkspaceServer(engine.session.site, resources, moduleDirectories: modules, nodePorts: nodePorts)
     let isEnding = EndRequest()
     server.console = .builtIn(version: version)

@@ -13,7 +13,7 @@ package struct FileRules: Sendable {
     case all
     /// Reading of names that do not begin with a dot.
     case visibleFiles
-    /// Reading of files that end with `.dos` or `.dom`, also in a protected directory.
+    /// Reading of files that end with `.dos` or `.dom`. The directory of the grant may itself be protected.
     case modules
   }
 
@@ -22,6 +22,7 @@ package struct FileRules: Sendable {
 
   private var grants: [(root: Names, grant: Grant)] = []
   private var protected: [Names] = []
+  private var marker: (path: String, isExempt: @Sendable () -> Bool)?
   private let refusal: String?
 
   /// `PATH_MAX` of Linux. It also limits the recursion of `resolve`.
@@ -42,6 +43,12 @@ package struct FileRules: Sendable {
     protected.append(try Self.resolved(path, on: disk))
   }
 
+  /// Closes each directory that has a file at a relative path, wherever it is and whenever it was made.
+  /// - Parameter isExempt: whether the calling task may use such directories.
+  package mutating func protectDirectories(with path: String, unless isExempt: @escaping @Sendable () -> Bool) {
+    marker = (path, isExempt)
+  }
+
   /// Checks a path after `..` and links are resolved.
   /// - Parameter followsLink: false for an operation on the directory entry itself.
   /// - Returns: the resolved path.
@@ -49,13 +56,26 @@ package struct FileRules: Sendable {
   package func check(
     _ path: String, for access: Access, followsLink: Bool = true, on disk: any Disk
   ) throws(HostError) -> String {
-    guard let names = try? Self.resolved(path, followsLink: followsLink, on: disk), allows(access, to: names) else {
-      throw HostError(access == .read ? "read" : "write", path: path, code: HostError.notAllowed, detail: refusal)
+    let names: Names? = try? Self.resolved(path, followsLink: followsLink, on: disk)
+    func refused(_ reason: String?) -> HostError {
+      HostError(access == .read ? "read" : "write", path: path, code: HostError.notAllowed, detail: reason)
+    }
+    guard let names, allows(access, to: names, protected: protected) else { throw refused(refusal) }
+    guard allows(access, to: names, protected: protected + markedDirectories(along: names, on: disk)) else {
+      throw refused("only administrators may use a copy of a data directory")
     }
     return Self.text(names)
   }
 
-  private func allows(_ access: Access, to names: Names) -> Bool {
+  /// A directory that cannot be searched has no marker, and none of its files can be opened.
+  private func markedDirectories(along names: Names, on disk: any Disk) -> [Names] {
+    guard let marker, !marker.isExempt() else { return [] }
+    return names.indices.map { Array(names[...$0]) }.filter {
+      (try? disk.status(of: Self.text($0) + "/" + marker.path)) != nil
+    }
+  }
+
+  private func allows(_ access: Access, to names: Names, protected: [Names]) -> Bool {
     let isProtected = protected.contains { names.starts(with: $0) || access == .move && $0.starts(with: names) }
     return grants.contains { root, grant in
       guard names.starts(with: root) else { return false }
@@ -65,7 +85,7 @@ package struct FileRules: Sendable {
         return !isProtected && access == .read && !names[root.count...].contains { $0.first == Self.dot }
       case .modules:
         let isModule = [".dos", ".dom"].contains { names.last?.suffix(4).elementsEqual($0.utf8) == true }
-        return access == .read && isModule && !protected.contains(names)
+        return access == .read && isModule && !protected.contains { $0.count > root.count && names.starts(with: $0) }
       }
     }
   }

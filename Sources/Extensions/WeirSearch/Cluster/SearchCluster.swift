@@ -10,7 +10,8 @@ package protocol SearchPort: Sendable {
 /// The services of one store. It carries out the commands of `hape`, one at a time.
 package final class SearchCluster: @unchecked Sendable {
   // Unchecked: all variables are used under the lock.
-  package typealias PortOpener = @Sendable (SearchQueryService, _ address: String, _ port: Int) throws -> any SearchPort
+  package typealias PortOpener =
+    @Sendable (SearchQueryService, _ address: String, _ port: Int, _ admitsOtherAccounts: Bool) throws -> any SearchPort
 
   package enum Owner: Sendable {
     /// A server process: it always has ports, and builds full tables in the background.
@@ -231,7 +232,7 @@ package final class SearchCluster: @unchecked Sendable {
     guard node.kind == .qrs, ports[node.replica] == nil, let open else { return node }
     let (address, port) = endpoint(of: node, layout)
     var opened = node
-    ports[node.replica] = try open(queries, address, port)
+    ports[node.replica] = try open(queries, address, port, configuration.admitsOtherAccounts)
     opened.port = ports[node.replica]?.port
     return opened
   }

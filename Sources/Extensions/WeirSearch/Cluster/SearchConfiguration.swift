@@ -21,7 +21,7 @@ package struct SearchConfiguration: Sendable {
     "common": ["dataStoreRoot"], "swift": ["serviceName", "adminIpList", "workerIpList"],
     "havenask": [
       "serviceName", "adminIpList", "qrsIpList", "searcherIpList", "qrsReplicaCount", "searcherReplicaCount",
-      "qrsHttpPort", "offlineTable",
+      "qrsHttpPort", "qrsAllowOtherAccounts", "offlineTable",
     ],
     "bs": ["serviceName", "adminIpList", "workerIpList"],
   ]
@@ -67,6 +67,7 @@ package struct SearchConfiguration: Sendable {
   func replicaCount(_ group: String) -> Int { values["havenask.\(group)ReplicaCount"].flatMap { Int($0) } ?? 1 }
   /// Nil when the file names no port.
   var qrsPort: Int? { values["havenask.qrsHttpPort"].flatMap { Int($0) } }
+  var admitsOtherAccounts: Bool { values["havenask.qrsAllowOtherAccounts"]?.lowercased() == "true" }
   var isOfflineTable: Bool { values["havenask.offlineTable"]?.lowercased() == "true" }
 
   /// The settings of the file that describe real machines. They are accepted without any check.
@@ -163,7 +164,9 @@ package struct SearchConfiguration: Sendable {
       require(key, "a number from 1 to 1000") { (1...1000).contains(Int($0) ?? 0) }
     }
     require("havenask.qrsHttpPort", "a number from 0 to 65535") { UInt16($0) != nil }
-    require("havenask.offlineTable", "true or false") { Bool($0.lowercased()) != nil }
+    for key in ["havenask.offlineTable", "havenask.qrsAllowOtherAccounts"] {
+      require(key, "true or false") { Bool($0.lowercased()) != nil }
+    }
     for list in Self.lists {
       let hasSigns = machines(list).contains { $0.contains { $0 == "," || $0.isWhitespace } }
       require(list, "a list with `;` between its machines") { _ in !hasSigns }

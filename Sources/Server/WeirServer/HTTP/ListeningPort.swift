@@ -78,15 +78,16 @@ package final class ListeningPort: Sendable {
   /// Begins to serve HTTP, with a responder for each connection.
   /// - Parameters:
   ///   - prepare: adds the handlers that come before those of HTTP.
+  ///   - checksKeys: as for `ServerResources.admit`.
   ///   - makeResponder: gets no slot for a connection that is refused.
   package func serveHTTP(
-    after prepare: Acceptor? = nil,
+    after prepare: Acceptor? = nil, checksKeys: Bool = false,
     _ makeResponder: @escaping @Sendable (any Channel, ConnectionSlot?) -> any HTTPResponder
   ) throws {
     try serve { [resources] channel in
       try prepare?(channel)
       let slot: ConnectionSlot
-      do throws(ServerRefusal) { slot = try resources.admit(channel) } catch {
+      do throws(ServerRefusal) { slot = try resources.admit(channel, checksKeys: checksKeys) } catch {
         var response = makeResponder(channel, nil).response(for: error)
         response.closes = true
         channel.eventLoop.execute { [response] in

@@ -11,6 +11,8 @@ package struct ServerLimits: Sendable {
   package var timeLimit: Double?
   /// Whether connections have tighter limits until they have logged in.
   package var requiresLogin = false
+  /// Whether clients may belong to other accounts of the machine than the server's own and root.
+  package var admitsOtherAccounts = false
   /// The size of the request line and the headers of HTTP.
   package var headerBytes = 16 << 10
   /// The time from the accept to the first complete header.
@@ -29,7 +31,7 @@ package struct ServerLimits: Sendable {
 }
 
 /// The reason why a server does not take a connection or a request.
-package struct ServerRefusal: Error, CustomStringConvertible {
+package struct ServerRefusal: Error, Equatable, CustomStringConvertible {
   /// The status of HTTP.
   package let status: Int
   package let message: String
@@ -39,6 +41,8 @@ package struct ServerRefusal: Error, CustomStringConvertible {
   package var description: String { message }
 
   static let stopping = ServerRefusal(503, "the server is shutting down")
+  static let otherAccount = ServerRefusal(
+    403, "this server serves only its own account of the machine; start it with --password-file to serve others")
 }
 
 /// The state that the ports of a server share: event loops, worker threads, and the counts that limits apply to.
@@ -88,7 +92,9 @@ package final class ServerResources: Sendable {
   }
 
   /// Counts a connection until its channel closes. Called on the channel's event loop.
-  package func admit(_ channel: any Channel) throws(ServerRefusal) -> ConnectionSlot {
+  /// - Parameter checksKeys: whether the port authenticates each request by a key, so that it may serve any account.
+  package func admit(_ channel: any Channel, checksKeys: Bool = false) throws(ServerRefusal) -> ConnectionSlot {
+    guard limits.admitsOtherAccounts || checksKeys || channel.isFromOwnAccount else { throw .otherAccount }
     let refusal = state.withLock { state -> ServerRefusal? in
       guard !isStopping else { return .stopping }
       guard state.connections.count < limits.connections else {
@@ -143,5 +149,24 @@ package final class ServerResources: Sendable {
     for channel in state.withLock({ Array($0.connections.values) }) { channel.close(promise: nil) }
     guard workers.waitUntilIdle(until: end) else { return false }
     return (try? loops.syncShutdownGracefully()) != nil
+  }
+}
+
+extension Channel {
+  fileprivate var isFromOwnAccount: Bool {
+    guard let peer = remoteAddress?.end, let local = localAddress?.end else { return false }
+    return SocketOwner.isOwnOrRoot(peer, connectedTo: local)
+  }
+}
+
+extension SocketAddress {
+  fileprivate var end: SocketOwner.End? {
+    let bytes: [UInt8]
+    switch self {
+    case .v4(let own): bytes = withUnsafeBytes(of: own.address.sin_addr, Array.init)
+    case .v6(let own): bytes = withUnsafeBytes(of: own.address.sin6_addr, Array.init)
+    case .unixDomainSocket: return nil
+    }
+    return port.map { SocketOwner.End(address: bytes, port: UInt16($0)) }
   }
 }

@@ -10,10 +10,12 @@ package final class QrsPort: SearchPort {
   package let port: Int
   private let resources: ServerResources
 
-  package static let open: SearchCluster.PortOpener = { try QrsPort($0, address: $1, port: $2) }
+  package static let open: SearchCluster.PortOpener = {
+    try QrsPort($0, address: $1, port: $2, admitsOtherAccounts: $3)
+  }
 
-  private init(_ service: SearchQueryService, address: String, port: Int) throws {
-    resources = .forSearch()
+  private init(_ service: SearchQueryService, address: String, port: Int, admitsOtherAccounts: Bool) throws {
+    resources = .forSearch(admitsOtherAccounts: admitsOtherAccounts)
     do {
       let listener = try ListeningPort(address: address, port: port, resources)
       try listener.serveHTTP { channel, _ in QrsResponder(service, channel) }
@@ -29,10 +31,11 @@ package final class QrsPort: SearchPort {
 
 extension ServerResources {
   /// The resources of one port of a search cluster, with its limits.
-  static func forSearch(requestBytes: Int = 16 << 20) -> ServerResources {
+  static func forSearch(requestBytes: Int = 16 << 20, admitsOtherAccounts: Bool = false) -> ServerResources {
     var (limits, browsers) = (ServerLimits(), BrowserPolicy())
     (limits.requestBytes, limits.headerBytes) = (requestBytes, 64 << 10)
     (limits.headerSeconds, limits.progressSeconds) = (30, 30)
+    limits.admitsOtherAccounts = admitsOtherAccounts
     browsers.allowsLoopbackOrigins = true
     return ServerResources(limits: limits, browsers: browsers)
   }
@@ -76,6 +79,8 @@ private final class QrsResponder: HTTPResponder {
     // The general messages name options of `weir serve`.
     let message =
       switch refusal.status {
+      case _ where refusal == .otherAccount:
+        "a qrs serves only its own account of the machine; qrsAllowOtherAccounts=true in global.conf opens it to all"
       case 403: "a qrs takes no requests from web pages of other computers, and none for a Host that is not loopback"
       case 413: "a request has at most 16 MiB"
       default: refusal.message

@@ -1,6 +1,7 @@
 import NIOCore
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 import WeirWire
 
@@ -20,6 +21,9 @@ package struct ServerOptions: Sendable {
   package var searchFolder: String?
   package var logsRequests = false
   package var requiresGrants = false
+  package var ignoresAccounts = false
+  /// Whether an address beyond the loopback interface may be served without TLS.
+  package var allowsPlainText = false
   package var allowedDirectories: [String] = []
   package var origins: Set<String> = []
   package var limits = ServerLimits()
@@ -46,9 +50,14 @@ package struct ServerOptions: Sendable {
     case "--rest-port": restPort = try portNumber()
     case "--tablestore-keys": tablestoreKeyFile = value
     case "--tablestore-port": tablestorePort = try portNumber()
-    case "--password-file": (passwordFile, limits.requiresLogin) = (value, true)
+    case "--password-file":
+      passwordFile = value
+      limits.requiresLogin = true
+      limits.admitsOtherAccounts = true
     case "--log-requests": logsRequests = true
     case "--require-grants": requiresGrants = true
+    case "--ignore-accounts": ignoresAccounts = true
+    case "--no-tls": allowsPlainText = true
     case "--tls-cert": certificateFile = value
     case "--tls-key": keyFile = value
     case "--search": searchFolder = value
@@ -72,8 +81,12 @@ package struct ServerOptions: Sendable {
   package func bindingRefusal(password: String?) -> String? {
     guard !isLoopback else { return nil }
     guard let password else { return "'--bind \(address)' is not a loopback address, so it needs --password-file" }
-    guard password.isEmpty || RemoteLogins.defaultPasswords.values.contains(password) else { return nil }
-    return "'--bind \(address)' is not a loopback address, so the password must not be empty or a default one"
+    guard !password.isEmpty, !RemoteLogins.defaultPasswords.values.contains(password) else {
+      return "'--bind \(address)' is not a loopback address, so the password must not be empty or a default one"
+    }
+    guard certificateFile == nil, !allowsPlainText else { return nil }
+    return "'--bind \(address)' is not a loopback address, so it needs --tls-cert and --tls-key; "
+      + "with --no-tls, passwords and data travel in the clear"
   }
 
   /// Sets how the site keeps its accounts, and which tables they may use without a grant.
@@ -124,6 +137,10 @@ package struct ServerOptions: Sendable {
     let secrets = [passwordFile, keyFile, certificateFile, tablestoreKeyFile]
     for case let path? in secrets + [site.directory, site.persistenceDirectory, site.offsetDirectory] {
       try rules.protect(path, on: disk)
+    }
+    // A copy of a data directory has all tables, and the keys of all passwords.
+    rules.protectDirectories(with: BackupFolder.ownName + "/source") {
+      Principal.current?.isAdministrator ?? !AccessGate.isActive
     }
     return rules
   }

@@ -34,7 +34,7 @@ package final class TablestorePort: Sendable {
 
   /// Begins to accept connections.
   package func serve(_ server: WorkspaceServer) throws {
-    try listener.serveHTTP(after: { try server.encrypt($0) }) { [self] channel, slot in
+    try listener.serveHTTP(after: { try server.encrypt($0) }, checksKeys: true) { [self] channel, slot in
       TablestoreResponder(self, server, slot.map { ServerClient(channel, $0) })
     }
   }
