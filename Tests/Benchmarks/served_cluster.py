@@ -42,7 +42,7 @@ def serving(binary: str, has_home: bool = False) -> Iterator[tuple[int, Ports]]:
         directory = Path(name)
         (directory / "cluster.cfg").write_text("streamingHAMode=raft\nstreamingRaftGroups=11:NODE1:NODE2:NODE3\n")
         command = [binary, "serve", "--cluster", f"{name}/cluster.cfg", "--port", "0", "--rest-port", "0"]
-        command += ["--home", f"{name}/home"] if has_home else []
+        command += ["--home", f"{name}/home" if has_home else ":memory:"]
         with (directory / "errors").open("w") as errors:
             server = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors, text=True)
         try:

@@ -16,6 +16,9 @@ BINARY = Path(os.environ.get("WEIR_BINARY", Path(__file__).parents[2] / ".build/
 READY = re.compile(r"ready wire=127\.0\.0\.1:(\d+)(?: tablestore=127\.0\.0\.1:(\d+))? rest=127\.0\.0\.1:(\d+)")
 
 os.environ.update(no_proxy="*", NO_PROXY="*")
+# A run that names no data directory stores nothing. A test of the default directory sets HOME, and removes WEIR_HOME.
+os.environ["WEIR_HOME"] = ":memory:"
+os.environ.pop("XDG_DATA_HOME", None)
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

@@ -46,7 +46,6 @@ def weir(folder, script, *options, **variables):
     """Runs a script in a local session. No proxy of the machine is used."""
     environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
     environment.update({"TZ": "UTC", "LD_PRELOAD": "", "HOME": str(folder), **variables})
-    environment.pop("WEIR_HOME", None)
     command = [BINARY, *options, "-c", script]
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, timeout=120)
 

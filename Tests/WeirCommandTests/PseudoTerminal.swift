@@ -57,6 +57,8 @@ final class PseudoTerminal {
     posix_spawnattr_setsigdefault(&attributes, &signals)
 
     let words = CStrings([program] + arguments)
+    // A command that names no data directory stores nothing.
+    let environment = environment.merging(["WEIR_HOME": ":memory:"]) { own, _ in own }
     let variables = CStrings(environment.map { "\($0)=\($1)" }.sorted())
     var started = pid_t()
     let code = posix_spawn(&started, program, &actions, &attributes, words.pointers, variables.pointers)
