@@ -142,7 +142,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
 
   /// An error at the end of a run, which has no source location.
   private func ending(_ error: ScriptError) -> ScriptFailure {
-    let rendered = ControlCharacters.escaped("weir: \(error.text)")
+    let rendered = ControlCharacters.escapedLine("weir: \(error.text)")
     return ScriptFailure(code: error.code, message: error.text, line: 0, rendered: rendered)
   }
 
@@ -153,7 +153,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
       var failure = ScriptFailure(
         code: error.code, message: "The job [\(id)] failed: \(error.text)", line: 0, hint: error.hint,
         rendered:
-          "weir: the job `\(ControlCharacters.escaped(id))` failed:\n\(DiagnosticRenderer.render(error, in: session.sources, style: errorStyle()))")
+          "weir: the job `\(ControlCharacters.escapedLine(id))` failed:\n\(DiagnosticRenderer.render(error.onOneLine, in: session.sources, style: errorStyle()))")
       (failure.place, failure.callers) = (place(of: error.span, in: session), callers(of: error, in: session))
       return failure
     }

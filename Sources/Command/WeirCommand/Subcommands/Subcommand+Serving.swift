@@ -91,6 +91,11 @@ extension CommandLineTool {
     // Time-series databases are kept only in a home that has been named.
     tool.settings.home = request.settings.home ?? HomeDirectory.path
     if let failure = tool.readConfiguration() { return failure }
+    // Standard error is the server's log. Only the first line of an entry starts at the margin, so no text forges one.
+    tool.site.notify = { [notices] text in
+      notices.show(text.unicodeScalars.split(separator: "\n").map { String($0) }.joined(separator: "\n  "))
+    }
+    tool.site.showsLog = true
     do { return try tool.serve(request) } catch let error as UsageError { throw error } catch {
       streams.report("weir: \(error)")
       return .inputOutput

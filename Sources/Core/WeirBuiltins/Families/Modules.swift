@@ -110,7 +110,7 @@ extension StandardCatalog {
   ) {
     let notify = session.site.settings.notify
     for warning in results.flatMap(\.warnings) {
-      notify(DiagnosticRenderer.render(warning, in: session.sources, severity: "warning"))
+      session.showNotice(DiagnosticRenderer.render(warning.onOneLine, in: session.sources, severity: "warning"))
     }
     if !folders.isEmpty {
       notify("weir: `test` leaves out subfolders, which `weir test` runs: \(folders.joined(separator: ", "))")

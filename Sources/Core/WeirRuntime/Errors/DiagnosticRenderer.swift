@@ -103,6 +103,13 @@ package struct DiagnosticStyle: Sendable {
 }
 
 extension ScriptError {
+  /// The error for a log, with the line ends of its text escaped.
+  package var onOneLine: ScriptError {
+    var error = self
+    error.text = ControlCharacters.escapedLine(text)
+    return error
+  }
+
   /// The errors as a list: a single one, or all errors of a unit that failed before it ran. Never empty.
   package static func list(_ error: any Error) -> [ScriptError] {
     if let unit = error as? UnitErrors, !unit.errors.isEmpty { return unit.errors }

@@ -140,7 +140,7 @@ package final class Job: @unchecked Sendable {
       // The callback was to tell somebody, so nobody else knows of either failure.
       var text = "weir: the `onComplete` of the job `\(id)` failed: \(failure.text)"
       if case .failed(let own) = state { text += "; the job itself failed: \(own.text)" }
-      session.site.notices.report(ControlCharacters.escaped(text))
+      session.site.notices.report(ControlCharacters.escapedLine(text))
     }
   }
 }

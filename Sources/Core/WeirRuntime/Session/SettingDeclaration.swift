@@ -41,7 +41,7 @@ package struct SettingDeclaration: Sendable {
       "openFunctions", "",
       "The [functions that change the whole process](rights.md#functions-for-administrators) that all users may call."),
     Self("enableShellFunction", "false", "Whether [`shell`](connections.md#shell-commands) runs commands."),
-    Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),
+    Self("logFile", "", "The file that `writeLog` appends to. Without it, only a server logs, to standard error."),
     Self("logLevel", "INFO", "The lowest level that is logged: `DEBUG`, `INFO`, `WARNING` or `ERROR`."),
     Self(
       "decimalRoundingMode", "round",

@@ -1,6 +1,9 @@
 import WeirHost
+import WeirTables
 
 /// Sends each notice to the site's own output, and to the client whose task has caused it.
+///
+/// A notice is one line, because that output may be a log, and the text may quote a user's data.
 package struct SiteNotices: Sendable {
   /// Writes to the site's own output only: the terminal, the server's standard error, or the host program.
   package let report: @Sendable (String) -> Void
@@ -10,6 +13,7 @@ package struct SiteNotices: Sendable {
   init(report: @escaping @Sendable (String) -> Void) { self.report = report }
 
   func notify(_ text: String) {
+    let text = ControlCharacters.escapedLine(text)
     report(text)
     NoticeChannel.current?.add(notice: text)
   }
@@ -23,6 +27,7 @@ package struct SiteNotices: Sendable {
 
   /// Of the notices of clients that have the same key, the site's own output gets only the first.
   func notify(_ text: String, to channel: NoticeChannel, loggedOnceFor key: String) {
+    let text = ControlCharacters.escapedLine(text)
     channel.add(notice: text)
     if !channel.hasClient || reported.isFirst(key) { report(text) }
   }
@@ -37,7 +42,16 @@ extension Site {
 
 extension SessionContext {
   /// Gives a notice to the person of this session, from any task.
-  package func notify(_ text: String) {
+  package func notify(_ text: String) { showNotice(ControlCharacters.escapedLine(text)) }
+
+  /// Gives a notice with an error below it.
+  package func notify(_ heading: String, failure: ScriptError) {
+    let rendered: String = DiagnosticRenderer.render(failure.onOneLine, in: sources)
+    showNotice(ControlCharacters.escapedLine(heading) + "\n" + rendered)
+  }
+
+  /// Gives a notice of several lines, whose caller has escaped the texts of users.
+  package func showNotice(_ text: String) {
     site.notices.report(text)
     notices.add(notice: text)
   }

@@ -67,7 +67,7 @@ package final class Site: Sendable {
         observer: CalendarInventory(disk: host.disk, home: settings.directory, notify: notifyOnce)),
       notifyOfEnd: settings.configuration.hasStrictCalendars ? nil : notifyOnce)
     functionViews = FunctionViews(settings)
-    log = ProcessLog(settings.configuration)
+    log = ProcessLog(settings.configuration, otherwise: settings.showsLog ? notices.report : nil)
     address = (own?.host ?? "localhost", own?.port ?? 8848)
     names = addresses.union([self.alias]).union(own.map { ["\($0.host):\($0.port)"] } ?? [])
       .union(settings.remote.addresses)

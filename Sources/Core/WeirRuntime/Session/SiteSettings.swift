@@ -7,6 +7,8 @@ import WeirTables
 package struct SiteSettings: Sendable {
   /// The home directory; nil for the default (`HomeDirectory`).
   package var home: String?
+  /// Whether `writeLog` writes to `notify` if there is no `logFile`.
+  package var showsLog: Bool = false
   /// Whether `home` is removed at the end, so that no user expects it to keep a table.
   package var isHomeTemporary: Bool = false
   /// Whether all changes on disk are refused.

@@ -18,4 +18,18 @@ package enum ControlCharacters {
     }
     return result
   }
+
+  /// Also replaces line ends, so that a text cannot begin another entry of a log.
+  package static func escapedLine(_ text: String) -> String {
+    var result = ""
+    for scalar in escaped(text).unicodeScalars {
+      switch scalar {
+      case "\n": result += "\\n"
+      case "\r": result += "\\r"
+      case "\u{2028}", "\u{2029}": result += "\\u" + String(scalar.value, radix: 16)
+      default: result.unicodeScalars.append(scalar)
+      }
+    }
+    return result
+  }
 }

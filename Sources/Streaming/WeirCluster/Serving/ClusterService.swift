@@ -44,6 +44,7 @@ final class ClusterService: @unchecked Sendable {
     var settings = SiteSettings(home: "/weir")
     guard let controller else { return settings }
     settings.notify = controller.notices.report
+    settings.showsLog = controller.settings.showsLog
     settings.connector = controller.settings.connector
     settings.remote = controller.settings.remote
     settings.controller = { [weak controller] in controller }

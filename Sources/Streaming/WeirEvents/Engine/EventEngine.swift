@@ -187,10 +187,7 @@ final class EventEngine: ReportingEngine, TextRepresentable, @unchecked Sendable
   func report(_ error: any Error, in subEngine: SubEngine) throws {
     let failure = ScriptError(error, at: .none)
     if failure.kind == .interrupted || failure.kind == .memory { throw error }
-    if lastFailure == nil {
-      let text = DiagnosticRenderer.render(failure, in: session.sources)
-      session.notify("weir: a monitor of the engine \(name) failed:\n\(text)")
-    }
+    if lastFailure == nil { session.notify("weir: a monitor of the engine \(name) failed:", failure: failure) }
     lastFailure = HandlerFailure(text: failure.text, milliseconds: localMilliseconds)
     subEngine.lastFailure = lastFailure
   }

@@ -198,7 +198,7 @@ final class HandlerRunner: @unchecked Sendable {
 
   /// Tells the subscriber of an error.
   func report(_ error: ScriptError) {
-    session.notify("weir: the handler of \(topic) failed:\n\(DiagnosticRenderer.render(error, in: session.sources))")
+    session.notify("weir: the handler of \(topic) failed:", failure: error)
   }
 }
 
