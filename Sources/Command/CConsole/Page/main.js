@@ -316,7 +316,10 @@ async function refreshLastStatement() {
 
 // Examples and history
 
-function remember(script) {
+/** Adds a script to the history, with its passwords hidden by the server. */
+async function remember(text) {
+  // The header shows a lost connection.
+  const script = await connection.request("mask", { text }).catch(() => "");
   if (!script.trim()) return;
   let room = history.lettersMax;
   const entries = [

@@ -32,7 +32,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     case watch
     case language
     /// Answered at once.
-    case cancel, notices
+    case cancel, notices, mask
   }
 
   private let link: ConsoleLink
@@ -100,7 +100,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
       withExtendedLifetime(budget) { answer(id) { try perform(action, request, id: id, file: file) } }
     }
     switch action {
-    case .cancel, .notices: work()
+    case .cancel, .notices, .mask: work()
     case .watch: add(to: watchLane, work)
     case .language: add(to: languageLane, work)
     case .hello, .login, .run, .choose, .statements, .page, .csv, .plot, .zoom, .catalog, .import, .planImport:
@@ -145,6 +145,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     case .watch: return try watch(try text("script", of: request))
     case .language: return handleLanguage(request.member("messages")?.elements ?? [])
     case .notices: return .array(remote.context.notices.take().map(ConsoleResults.output))
+    case .mask: return .string(Secrets.masked(try text("text", of: request)))
     case .cancel:
       remote.cancel()
       return .null

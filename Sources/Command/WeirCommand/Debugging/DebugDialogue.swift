@@ -300,16 +300,6 @@ extension EmbeddedValue {
   }
 }
 
-extension SourceText {
-  /// The text of some lines, with passwords hidden. The call that takes a password may begin on an earlier line.
-  func maskedLines(_ lines: ClosedRange<Int>) -> [String] {
-    let text = Secrets.masked((lines.lowerBound - 20...lines.upperBound).map(line).joined(separator: "\n"))
-    return text.utf8.split(separator: 0x0A, omittingEmptySubsequences: false).suffix(lines.count).map {
-      String(decoding: $0, as: UTF8.self)
-    }
-  }
-}
-
 extension String {
   func leftPadded(to width: Int) -> String { String(repeating: " ", count: max(0, width - count)) + self }
   fileprivate var trimmedAtEnd: String { String(reversed().drop(while: \.isWhitespace).reversed()) }

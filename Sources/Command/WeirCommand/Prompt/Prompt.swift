@@ -60,11 +60,12 @@ package struct Prompt {
     reportJobs()
   }
 
-  /// Adds an entry to the history.
+  /// Adds an entry to the history. Only the editor of this session gets its passwords, so that it can be corrected.
   func remember(_ entry: String) {
     editor.remember(entry)
-    history.append(entry)
-    state.entries.append(entry)
+    let masked = Secrets.masked(entry)
+    history.append(masked)
+    state.entries.append(masked)
   }
 
   /// Jobs end beside the dialogue: their errors are shown behind the next entry.

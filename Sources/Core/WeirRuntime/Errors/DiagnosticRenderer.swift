@@ -45,11 +45,12 @@ package enum DiagnosticRenderer {
   ) -> [String] {
     guard let source = sources[span], !source.isHiddenFromCaller else { return [heading] }
     let (line, column) = source.position(of: span.start)
-    // The call that takes a password may begin on an earlier line.
-    let lines = Secrets.masked((line - 20...line).map { source.line($0) }.joined(separator: "\n")).utf8
-    let text = String(decoding: lines.split(separator: 0x0A, omittingEmptySubsequences: false)[20], as: UTF8.self)
+    let text = source.maskedLines(line...line)[0]
     let end = source.position(of: max(span.end, span.start))
     let last = end.line == line ? end.column : text.unicodeScalars.count + 1
+    // A syntax error quotes the token that it points at.
+    let token = { (line: String) in Array(line.unicodeScalars.dropFirst(column - 1).prefix(max(0, last - column))) }
+    let heading = Secrets.replacing(token(source.line(line)), by: token(text), in: heading)
     let window = Window(text, column: column, end: last, lengthMax: min(160, max(20, style.width - 6)))
     // Tabs are kept, so that the caret stands below its letter however wide a tab is.
     let before = ControlCharacters.escaped(String(String.UnicodeScalarView(window.before))).unicodeScalars

@@ -1,6 +1,7 @@
 import Synchronization
+import WeirSyntax
 
-/// Hides the passwords of outgoing connections in scripts that errors and status tables show.
+/// Hides the passwords of accounts and outgoing connections in scripts that errors, histories and status tables show.
 ///
 ///     Secrets.masked("notify('ws://ann:pw@host')")  // notify('ws://ann:**@host')
 ///
@@ -11,9 +12,16 @@ package enum Secrets {
     var qualifiedFunctions: Set<String> = []
     /// Function names without their modules. A script's own function of such a name counts too: a text does not
     /// show whether its session has run `use`.
-    var functions: Set<[UInt8]> = []
+    var functions: Set<[UInt8]> = Secrets.accountFunctions.union([Array("xdb".utf8)])
     var keys: Set<[UInt8]> = []
   }
+
+  /// The numbers in their calls are hidden too, because a password of digits may lack its quotes.
+  private static let accountFunctions = names("login", "createUser", "changePwd", "resetPwd")
+  /// The functions that take another function, or its name, before the arguments for it.
+  private static let callers = names("call", "remoteRun", "remoteRunWithCompression", "rpc", "submitJob")
+
+  private static func names(_ names: String...) -> Set<[UInt8]> { Set(names.map { Array($0.utf8) }) }
 
   /// The declarations belong to the process, because a text is also shown where its session is not known.
   private static let declared = Mutex(Declared())
@@ -39,8 +47,10 @@ package enum Secrets {
   static func areTaken(by name: String) -> Bool { declared.withLock { $0.qualifiedFunctions.contains(name) } }
 
   /// Whether the name of a parameter says that it takes a secret, as `password`, `newPwd` and `apiKey` do.
-  static func areNamed(by parameter: FunctionParameter) -> Bool {
-    let name = parameter.name.lowercased().utf8.filter { $0 != UInt8(ascii: "_") }
+  static func areNamed(by parameter: FunctionParameter) -> Bool { isSecretName(parameter.name) }
+
+  static func isSecretName(_ name: String) -> Bool {
+    let name = name.lowercased().utf8.filter { $0 != UInt8(ascii: "_") }
     return parameterEndings.contains { name.reversed().starts(with: $0.utf8.reversed()) }
   }
 
@@ -65,8 +75,19 @@ package enum Secrets {
     masked(script) { bytes, isHidden in
       hideURLs(bytes, &isHidden)
       hideAttributes(bytes, &isHidden)
+      hideNamedValues(bytes, &isHidden)
       if hideStrings(bytes, &isHidden, afterWords: false) { _ = hideStrings(bytes, &isHidden, afterWords: true) }
     }
+  }
+
+  /// Replaces a part of a script by its masked form, where a message quotes it.
+  static func replacing(_ written: [Unicode.Scalar], by masked: [Unicode.Scalar], in message: String) -> String {
+    guard written != masked, written.count == masked.count else { return message }
+    var scalars = Array(message.unicodeScalars)
+    if let start = scalars.indices.last(where: { scalars[$0...].starts(with: written) }) {
+      scalars.replaceSubrange(start..<start + written.count, with: masked)
+    }
+    return String(String.UnicodeScalarView(scalars))
   }
 
   private static func masked(_ text: String, _ hide: ([UInt8], inout [Bool]) -> Void) -> String {
@@ -118,6 +139,50 @@ package enum Secrets {
     if hasSource { for hidden in values.joined() { isHidden[hidden] = true } }
   }
 
+  /// Hides the string in `password = "…"` and `"apiKey": "…"`, and the value of `pass` in a statement on a user.
+  private static func hideNamedValues(_ bytes: [UInt8], _ isHidden: inout [Bool]) {
+    var index: Int = 0
+    var previous: String = ""
+    var isOnUser: Bool = false
+    /// The quote of the string around `index`. That string may be a script with strings of its own.
+    var quote: UInt8?
+    while index < bytes.count {
+      let (byte, token) = (bytes[index], bytes[index...].prefix(while: isWordByte))
+      index = max(token.endIndex, index + (byte == UInt8(ascii: "\\") ? 2 : 1))
+      if byte == quote || byte == UInt8(ascii: "\n") {
+        quote = nil
+      } else if quote == nil, "\"'".utf8.contains(byte) {
+        quote = byte
+      }
+      if byte == UInt8(ascii: ";") { isOnUser = false }
+      guard (2...64).contains(token.count), index < bytes.count else { continue }
+      let word: String = String(decoding: token, as: UTF8.self).lowercased()
+      defer { previous = word }
+      if word == "user", previous == "create" || previous == "alter" { isOnUser = true }
+      // Other systems write `password` or `identified by`, which ends in a syntax error.
+      let isOption: Bool = word == "pass" || word == "password" || word == "by" && previous == "identified"
+      guard isOption || isSecretName(word) else { continue }
+      let isKey: Bool = bytes[index] == quote
+      let gap: ArraySlice<UInt8> = bytes[(isKey ? index + 1 : index)...].prefix { " \t\n=:".utf8.contains($0) }
+      let assigns: Bool = gap.contains { "=:".utf8.contains($0) }
+      var start: Int = gap.endIndex
+      guard start < bytes.count, assigns ? isOnUser || !isOption || word == "password" : isOption && !isKey else {
+        continue
+      }
+      if isOnUser, word == "pass", isWordByte(bytes[start]) {
+        for hidden in bytes[start...].prefix(while: { !" ;\n".utf8.contains($0) }).indices { isHidden[hidden] = true }
+      }
+      if isKey { (quote, index) = (nil, index + 1) }
+      // SQL doubles a quote inside a string.
+      while start < bytes.count, bytes[start] != quote, "\"'`".utf8.contains(bytes[start]) {
+        let value: ArraySlice<UInt8> = content(ofStringAt: start, bytes)
+        for hidden in value.indices { isHidden[hidden] = true }
+        start = value.endIndex + 1
+        index = start
+      }
+    }
+  }
+
   /// - Returns: whether the script calls one of the functions, or has one of the keys.
   private static func hideStrings(_ bytes: [UInt8], _ isHidden: inout [Bool], afterWords: Bool) -> Bool {
     var index = 0
@@ -125,6 +190,8 @@ package enum Secrets {
     var depth = 0
     var hidesLine = false
     var hasCall = false
+    var hidesNumbers = false
+    var passesFunction = false
     let known: Declared = declared.withLock { $0 }
     while index < bytes.count {
       let byte = bytes[index]
@@ -134,14 +201,21 @@ package enum Secrets {
       // A string may be a script for `runScript`.
       let isCall = calls(known.functions, token, in: bytes)
       let isKey: Bool = isQuoted && known.keys.contains(Array(token))
-      if isQuoted, depth > 0 || hidesLine || isCall { for hidden in token.indices { isHidden[hidden] = true } }
+      let isSecretNumber: Bool = hidesNumbers && depth > 0 && byte &- 0x30 <= 9
+      if isSecretNumber || isQuoted && (depth > 0 || hidesLine || isCall) {
+        for hidden in token.indices { isHidden[hidden] = true }
+      }
+      if depth == 0, !token.isEmpty { hidesNumbers = accountFunctions.contains(Array(token)) }
+      if !token.isEmpty, callers.contains(Array(token)) { passesFunction = true }
       if afterWords, isKey || areSuggested(by: token) { hidesLine = true }
-      if bytes[min(next, bytes.count) - 1] == UInt8(ascii: "\n") { hidesLine = false }
+      if bytes[min(next, bytes.count) - 1] == UInt8(ascii: "\n") { (hidesLine, passesFunction) = (false, false) }
       hasCall = hasCall || isCall || isKey
       index = next
       if isCall, !isQuoted, depth == 0 {
         // Behind the bracket, or behind the comma in `call(mqtt::connect, …)`.
         index = bytes[next...].prefix { $0 == UInt8(ascii: " ") }.endIndex + 1
+        depth = 1
+      } else if depth == 0, passesFunction, known.functions.contains(Array(token)) {
         depth = 1
       } else if depth > 0, "({".utf8.contains(byte) {
         depth += 1
@@ -174,6 +248,16 @@ package enum Secrets {
 
   private static func isWordByte(_ byte: UInt8) -> Bool {
     byte >= 0x80 || byte == UInt8(ascii: "_") || byte &- 0x30 <= 9 || (byte | 0x20) &- 0x61 < 26
+  }
+}
+
+extension SourceText {
+  /// The text of some lines, with passwords hidden. The call that takes a password may begin on an earlier line.
+  package func maskedLines(_ lines: ClosedRange<Int>) -> [String] {
+    let text = Secrets.masked((lines.lowerBound - 20...lines.upperBound).map(line).joined(separator: "\n"))
+    return text.utf8.split(separator: 0x0A, omittingEmptySubsequences: false).suffix(lines.count).map {
+      String(decoding: $0, as: UTF8.self)
+    }
   }
 }
 

@@ -237,9 +237,8 @@ extension Call {
 
   /// The error for an argument of a wrong type. Its text has the function, the parameter and the value.
   package func expected(_ index: Int, _ what: String, hint: String? = nil) -> KernelError {
-    KernelError(
-      .type, "\(name): `\(parameterName(index))` must be \(what), got \(ValueDescription.short(self[index]))",
-      hint: hint)
+    let value = Secrets.isSecretName(parameterName(index)) ? "" : ", got \(ValueDescription.short(self[index]))"
+    return KernelError(.type, "\(name): `\(parameterName(index))` must be \(what)\(value)", hint: hint)
   }
 
   /// The error for an argument with an invalid value. The hint shows a number, but no string, which may be a secret.
