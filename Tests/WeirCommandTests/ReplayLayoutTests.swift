@@ -6,7 +6,7 @@ import WeirHost
   @Test func bothLayoutsAreRead() throws {
     let folder = "'" + FilePath.parent(of: FilePath.parent(of: #filePath)) + "/StoredFormats/replay'"
     let sandbox = try Sandbox()
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     #expect(try !sandbox.run("weir \(folder)/read.dos >found.txt").contains("error"))
     #expect(try sandbox.run("diff \(folder)/expected.txt found.txt") == "")
   }

@@ -7,6 +7,9 @@ final class Sandbox {
   let path = "/tmp/weir-sandbox-\(getpid())-\(SystemEntropy().nextSeed(for: "test"))"
   let disk = LocalDisk()
 
+  /// `unpack ARCHIVE` fills the home. It makes that private, so that the first write gives no notice.
+  private static let functions = #"unpack() { mkdir home; tar -C home -xzf "$1"; chmod 700 home; }"#
+
   init() throws { try disk.makeDirectories(path) }
 
   deinit { try? disk.removeTree(path) }
@@ -16,7 +19,7 @@ final class Sandbox {
   func run(_ commands: String) throws -> String {
     let executables = FilePath.parent(of: try disk.canonical(Executable.path))
     let environment = ["PATH=\(executables):/usr/bin:/bin", "WEIR_HOME=\(path)/home", "TZ=UTC"]
-    let words = ["/bin/sh", "-c", "cd \(path); exec </dev/null >.output 2>&1\n\(commands)"]
+    let words = ["/bin/sh", "-c", "cd \(path); exec </dev/null >.output 2>&1\n\(Self.functions)\n\(commands)"]
     let (arguments, variables) = (words.map { strdup($0) }, environment.map { strdup($0) })
     defer { for text in arguments + variables { free(text) } }
     // The threads of the test runner block signals, and a child would inherit that.

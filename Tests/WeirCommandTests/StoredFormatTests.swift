@@ -8,7 +8,7 @@ import WeirHost
 
   private static func unpack(_ format: Int) throws -> Sandbox {
     let sandbox = try Sandbox()
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf '\(samples)/\(format)/home.tar.gz'") == "")
+    #expect(try sandbox.run("unpack '\(samples)/\(format)/home.tar.gz'") == "")
     return sandbox
   }
 
@@ -32,7 +32,7 @@ import WeirHost
   /// `expected.txt` is what the release that wrote the home shows. A second start reads the image that the first wrote.
   @Test func storedStreamsAndViewsKeepTheirMeaning() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/meaning'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     for _ in 1...2 {
       #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
       #expect(try sandbox.weir("flush database d") == "")
@@ -51,7 +51,7 @@ import WeirHost
 
   @Test func storedQueriesKeepTheirResults() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/meaning-queries'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     for _ in 1...2 {
       #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
       #expect(try sandbox.weir("flush database d") == "")
@@ -60,20 +60,20 @@ import WeirHost
 
   @Test func primaryKeysAndBackupsWithoutIdentitiesOpenWhole() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/keys'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     #expect(try sandbox.run("weir \(folder)/read.dos $WEIR_HOME | diff \(folder)/expected.txt -") == "")
   }
 
   @Test func deltasAndARetentionPolicyOpenWhole() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/deltas'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
   }
 
   /// The first start reads the owner from the journal, and the second from the image.
   @Test func aPartitionKeepsItsSubtable() throws {
     let sandbox = try Sandbox()
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf '\(Self.samples)/subtables/home.tar.gz'") == "")
+    #expect(try sandbox.run("unpack '\(Self.samples)/subtables/home.tar.gz'") == "")
     for start in 1...2 {
       let script = """
         use d; insert into t values (\(start)100, 1\(start), 100); insert into t values (\(start)200, 1, 1);
@@ -86,7 +86,7 @@ import WeirHost
   /// `expected.txt` is what the release that wrote the home shows. A second start reads the image that the first wrote.
   @Test func storedTriggersKeepTheirEvents() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/triggers'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     for _ in 1...2 {
       #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
       #expect(try sandbox.weir("flush database d") == "")
@@ -96,7 +96,7 @@ import WeirHost
   @Test(arguments: ["ledger", "borders", "folds", "folded-slices", "retagged", "paused-removals", "suspended"])
   func theHistoryOfAStreamOpens(name: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/\(name)'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     // That script inserts a row into a final window.
     let late: String = "weir: the stream `visits` has ignored late rows, which `lateRows(\"visits\")` lists\n"
     let notices: String = name == "paused-removals" ? late : ""
@@ -105,13 +105,13 @@ import WeirHost
 
   @Test func theRemovedPartitionsOfAStreamOpen() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/removed'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     #expect(try sandbox.run("weir \(folder)/read.dos 2>notices | diff \(folder)/expected.txt -") == "")
   }
 
   @Test func theStartsOfLifetimesOpen() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/lifetimes'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     let read = "weir --config \(folder)/weir.cfg --simulate-at 1704931200000 \(folder)/read.dos"
     #expect(try sandbox.run("\(read) | diff \(folder)/expected.txt -") == "")
   }
@@ -120,7 +120,7 @@ import WeirHost
   @Test(arguments: ["shared-segments", "segment-dictionaries", "summaries"])
   func segmentFilesOpenWhole(sample: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/\(sample)'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
     for _ in 1...2 {
       #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
       #expect(try sandbox.weir("compact database d") == "")
@@ -129,12 +129,12 @@ import WeirHost
 
   @Test(arguments: ["", "6"]) func integersKeepTheirNullsAndTheirRange(format: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/integers'")
-    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home\(format).tar.gz") == "")
+    #expect(try sandbox.run("unpack \(folder)/home\(format).tar.gz") == "")
     #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected\(format).txt -") == "")
   }
 
   @Test func heldStreamsAndHorizonsOpen() throws {
-    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/streams/home.tar.gz';"
+    let unpack = "unpack '\(Self.samples)/streams/home.tar.gz';"
     let script = """
       use d; insert into t values (1500, 10); resume stream ignore untreated s4;
       [exec v from o1, exec v from o2, exec v from o3, exec status from information_schema.ins_streams]
@@ -145,21 +145,21 @@ import WeirHost
 
   @Test func segmentsThatOnlyARecordNamesOpenWhole() throws {
     let sandbox = try Sandbox()
-    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/bulk/home.tar.gz';"
+    let unpack = "unpack '\(Self.samples)/bulk/home.tar.gz';"
     let sums = try sandbox.weir("use d; exec sum(v) from st partition by tbname", after: unpack)
     #expect(sums.contains("[100000,100009,100000]"), "\(sums)")
   }
 
   @Test(arguments: ["", "--read-only"]) func aJournalWithTheRecordOfAFailedInsertOpensWhole(options: String) throws {
     let sandbox = try Sandbox()
-    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/failed-insert/home.tar.gz';"
+    let unpack = "unpack '\(Self.samples)/failed-insert/home.tar.gz';"
     #expect(
       try sandbox.weir("exec v from d.t; exec v from k.t", options: options, after: unpack) == "[1,5,7]\n[42,43]\n")
   }
 
   @Test func aJournalThatCannotBeConvertedTakesRowsAndDrops() throws {
     let sandbox = try Sandbox()
-    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/replaced-row/home.tar.gz'; rm home/series/1.segment;"
+    let unpack = "unpack '\(Self.samples)/replaced-row/home.tar.gz'; rm home/series/1.segment;"
     let written = try sandbox.weir("insert into k.t values (2, 43); exec v from k.t", after: unpack)
     #expect(written.contains("[42,43]"), "\(written)")
     let option = "alter table k.t comment 'kept'"
@@ -173,7 +173,7 @@ import WeirHost
 
   @Test func packedColumnsOpenWholeBesideOthers() throws {
     let sandbox = try Sandbox()
-    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/packed/home.tar.gz';"
+    let unpack = "unpack '\(Self.samples)/packed/home.tar.gz';"
     let script = """
       pt = loadTable("dfs://packed", `pt); t = select * from pt
       [t.size(), count(t.qty), sum(t.qty), sum(t.price), sum(t.ratio), count(t.note), max(t.time) - min(t.time)]
@@ -183,7 +183,7 @@ import WeirHost
   }
 
   @Test func packedStringsOpenWhole() throws {
-    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/packed-texts/home.tar.gz';"
+    let unpack = "unpack '\(Self.samples)/packed-texts/home.tar.gz';"
     let script = """
       t = select * from loadTable("dfs://packed", `pt)
       [t.size(), count(t.page), nunique(t.page, true), sum(strlen(t.page))]; t.page[8998]; string(t.body[8999])
@@ -194,7 +194,7 @@ import WeirHost
   @Test func packedListsOpenWhole() throws {
     // The script that wrote the sample makes the same table in memory.
     let unpack = """
-      mkdir home; tar -C home -xzf '\(Self.samples)/packed-lists/home.tar.gz';
+      unpack '\(Self.samples)/packed-lists/home.tar.gz';
       grep -v '^database' '\(Self.samples)/packed-lists/write.dos' >rows.dos;
       """
     let script = """
@@ -206,14 +206,14 @@ import WeirHost
   }
 
   @Test(arguments: ["", "--read-only"]) func aPendingVersionOfATableCounts(options: String) throws {
-    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/pending/home.tar.gz';"
+    let unpack = "unpack '\(Self.samples)/pending/home.tar.gz';"
     let script = #"exec v from loadTable("dfs://d", `a); exec v from loadTable("dfs://d", `b)"#
     #expect(try Sandbox().weir(script, options: options, after: unpack) == "[4,6]\n[4,6]\n")
   }
 
   @Test func endMarksAndDroppedSegmentsAreRead() throws {
     let sandbox = try Sandbox()
-    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/marks/home.tar.gz';"
+    let unpack = "unpack '\(Self.samples)/marks/home.tar.gz';"
     let (series, wide) = ("exec sum(v) from d.t", "size(loadWideTable(`inst, `t))")
     #expect(try sandbox.weir("\(series); \(wide)", options: "--read-only", after: unpack) == "5050\n100\n")
     for (script, log) in [(series, "series/journal1.log"), (wide, "wide/inst/t/shard_00000001/0.log")] {

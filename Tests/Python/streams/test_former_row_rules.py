@@ -14,6 +14,7 @@ SAMPLE = Path(__file__).parents[2] / "StoredFormats/row-rules"
 @pytest.fixture
 def run(tmp_path):
     subprocess.run(["tar", "-C", tmp_path, "-xzf", SAMPLE / "home.tar.gz"], check=True)
+    tmp_path.chmod(0o700)
 
     def run(script, *queries):
         """Returns the values of each query, and the notices."""

@@ -68,6 +68,7 @@ def test_a_graph_resumes_its_state(tmp_path: Path, metric: str, step: int) -> No
 def test_a_graph_of_the_former_release_resumes_its_state(tmp_path: Path, name: str) -> None:
     (tmp_path / "home").mkdir()
     subprocess.run(["tar", "-xzC", tmp_path / "home", "-f", SAMPLES / "generated9.tar.gz"], check=True)
+    (tmp_path / "home").chmod(0o700)
     script: str = f"""{(SAMPLES / "generated.dos").read_text()}
     startStreamGraph("{name}"); feed("{name}", 2); stopStreamGraph("{name}")
     graph("{name}").submit({{"enable": true}}); feed("{name}", 3)

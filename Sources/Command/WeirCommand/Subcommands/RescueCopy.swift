@@ -71,7 +71,7 @@ struct RescueCopy {
   }
 
   private func copyFiles(_ rescue: HomeRescue) throws {
-    try disk.makeDirectory(draft)
+    try disk.makePrivateDirectory(draft)
     try disk.syncDirectory(target)
     var chunk = [UInt8](repeating: 0, count: Self.chunkBytes)
     try PresentFiles(on: disk).walk(source) { path, file in

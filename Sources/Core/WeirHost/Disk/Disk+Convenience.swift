@@ -126,6 +126,7 @@ extension Disk {
 
   /// Makes a directory and its missing parents; an existing directory is not an error.
   package func makeDirectories(_ path: String) throws(HostError) {
+    if isLocal { try WriteWatch.willWrite(in: path) }
     if let status = try status(of: path) {
       guard status.kind == .directory else { throw HostError("make directory", path: path, code: ENOTDIR) }
       return

@@ -13,11 +13,7 @@ extension Site {
       return try controller.backUpHome(to: target, rereads: rereads, catalog, notify: notify, check: check)
     }
     try services.writeQueuedRows()
-    let home = FilePath.join(settings.directory, "")
-    for case let folder? in Set([settings.persistenceDirectory, settings.offsetDirectory])
-    where !FilePath.normalized(folder).hasPrefix(home) && settings.directory != "." {
-      settings.notify("weir: '\(folder)' lies outside of the home, so the backup leaves it out")
-    }
+    try settings.recordOutsideFolders(on: host.disk)
     let options = HomeBackup.Options(rereads: rereads, verify: catalog.copyCheck, notify: notify, check: check)
     return try HomeBackup.run(databases.home, to: target, options)
   }

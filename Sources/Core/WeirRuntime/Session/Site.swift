@@ -35,6 +35,7 @@ package final class Site: Sendable {
   package let incomingCalls = IncomingCalls()
   package let serverValues = ServerValues()
   package let notices: SiteNotices
+  private let watches: [WriteWatch]
   private let sessionCount = Atomic(0)
   private let catalog = Mutex<DatabaseCatalog?>(nil)
   private let reachable = Mutex<(any SiteNetwork)?>(nil)
@@ -46,6 +47,7 @@ package final class Site: Sendable {
     on host: Host, alias: String = "local8848", addresses: Set<String> = ["localhost:8848", "127.0.0.1:8848"],
     settings: SiteSettings = SiteSettings()
   ) {
+    watches = settings.watchDirectories(on: host.disk)
     Site.prepareHome(settings, on: host.disk)
     SpareNotice.receiver.withLock { $0 = { SessionContext.ofTask.value?.site.notifyOnce([$0]) } }
     self.host = host

@@ -111,7 +111,7 @@ package final class HomeBackup {
     }
   }
 
-  /// Makes the target directory.
+  /// Makes the target directory. A new or empty one becomes private to its owner.
   package static func resolved(_ target: String, beside home: String, on disk: any Disk) throws -> String {
     guard !target.isEmpty else { throw KernelError.value("the folder of a backup needs a name") }
     var existing = target
@@ -124,6 +124,7 @@ package final class HomeBackup {
     try disk.makeDurableDirectories(target)
     let path = try disk.canonical(target)
     guard !contains(home, path), !contains(path, home) else { throw overlap }
+    if try disk.list(path).allSatisfy({ $0 == "lost+found" }) { try disk.closeToOthers(path) }
     return path
   }
 
@@ -131,7 +132,8 @@ package final class HomeBackup {
     var changed = ""
     for _ in 0..<attemptsMax {
       let backup = HomeBackup(home, folder, options)
-      let difference = try folder.disk.withSnapshot { tree in
+      let difference = try folder.disk.withSnapshot { files in
+        let tree = HomeTree(base: files, disk: folder.disk)
         try backup.stage(tree)
         return try backup.firstForeignChange(in: tree)
       }
@@ -167,7 +169,12 @@ package final class HomeBackup {
   /// Whether a path is left out: locks, requests for backups, and the records of a home that is a copy itself.
   package static func isSkipped(_ path: String, isDirectory: Bool) -> Bool {
     if isDirectory { return path == BackupFolder.ownName || path == "lost+found" }
-    return path == "lock" || path.hasSuffix("/lock") || path.hasSuffix(".lock") || path.hasPrefix(BackupRequest.prefix)
+    return path == "lock" || path.hasSuffix("/lock") || path.hasSuffix(".lock") || isRecord(path)
+  }
+
+  /// Whether a file only serves backups: a request, or the path of an `OutsideFolder`.
+  static func isRecord(_ path: String) -> Bool {
+    path.hasPrefix(BackupRequest.prefix) || OutsideFolder.allCases.contains { path.hasPrefix($0.recordName) }
   }
 
   // MARK: Copying

@@ -35,7 +35,10 @@ extension DatabaseBackup {
     _ names: [String]?, of database: Database, _ databases: DatabaseCatalog, _ scope: Scope, isForced: Bool, time: Int64
   ) throws -> Int {
     try databases.withTables(names, in: database) { for table in $0 { try table.require(.read) } }
-    try onDisk { try disk.makeDurableDirectories(folder) }
+    try onDisk {
+      for path in [root, folder] { try disk.makePrivateDirectory(path) }
+      try disk.makeDurableDirectories(folder)
+    }
     var count = 0
     try databases.home.backupLock.hold(root, on: disk, isWriting: true) {
       if case .query = scope { try require(.sqlObj) } else { try require(.dbPath) }

@@ -1,0 +1,39 @@
+import WeirHost
+import WeirStorage
+
+extension SiteSettings {
+  /// The folders that settings can move, with their paths.
+  private var movableFolders: [(folder: OutsideFolder, path: String)] {
+    (persistenceDirectory.map { [(.persistence, $0)] } ?? []) + [(.streamlog, offsetDirectory)]
+  }
+
+  /// Returns the watches that make the directories private at their first write, whichever store writes first.
+  /// The nodes of a served cluster need none, because their folders lie in the directory of the controller.
+  package func watchDirectories(on disk: any Disk) -> [WriteWatch] {
+    guard disk.isLocal, !isReadOnly, controller == nil else { return [] }
+    let (home, notify) = (directory, self.notify)
+    let names: [String] = ["persistenceDir", "persistenceOffsetDir", "marketHolidayDir", "spillDir"]
+    let configured: [String] = names.compactMap { configuration.values[$0] }
+    let own: WriteWatch = WriteWatch(below: home) { () throws(HostError) in
+      guard try PrivateHome.prepare(home, configured: configured, on: disk) else { return }
+      notify("weir: the data directory '\(home)' is now private to its owner; `chmod` opens it again for other readers")
+    }
+    return [own]
+      + movableFolders.map { folder, path in
+        WriteWatch(below: path) { () throws(HostError) in
+          if !LocalDisk.isPath(path, within: home) { try disk.makePrivateDirectory(path) }
+          try folder.record(path, in: home, on: disk)
+        }
+      }
+  }
+
+  /// Records the existing folders outside the data directory, for a backup that runs before their first write.
+  package func recordOutsideFolders(on disk: any Disk) throws {
+    guard disk.isLocal, !isReadOnly else { return }
+    try onDisk {
+      for (folder, path) in movableFolders where try !LocalDisk.isPath(path, within: directory) && disk.exists(path) {
+        try folder.record(path, in: directory, on: disk)
+      }
+    }
+  }
+}
