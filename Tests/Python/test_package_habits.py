@@ -100,8 +100,7 @@ def test_habits_of_other_drivers_warn(s, tmp_path, monkeypatch):
         child["t"] = frame
         child.sql("delete from frame where a = 1")
         child.sql("insert into t values (?, ?)", [(1, 2), (3, 4)])
-        weir.connect(":memory:", warnings=True).close()
-    assert [each.message.name for each in caught] == ["frame-copy", "lists-as-columns", "memory-directory"]
+    assert [each.message.name for each in caught] == ["frame-copy", "lists-as-columns"]
 
 
 def test_a_cell_with_an_engine_runs_again(s):

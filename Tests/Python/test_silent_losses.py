@@ -18,10 +18,7 @@ DAYS = "set timezone 'America/Lima'; create database u keep 36500 precision 'us'
 DAYS += "create table u.m (ts timestamp, seen timestamp, due timestamp); "
 DAYS += "insert into u.m values ('2024-03-15', '2024-03-15 09:30:00', '2024-03-16') ('2024-03-16', null, null); "
 MISTAKES = {
-    "temporary-table": [
-        "create table notes (id int); insert into notes values (1)",
-        "create database plant; create table pump (ts timestamp, v int); select * from pump",
-    ],
+    "temporary-table": ["create table notes (id int); insert into notes values (1)"],
     "replaced-rows": [
         SERIES + "insert into d.m values (now, 5) (now, 6);",
         SERIES + "insert into d.m file 'r.csv';",

@@ -6,6 +6,22 @@ import WeirRuntime
 
 /// How runs and sessions end, and what they leave behind.
 @Suite struct SessionEndTests {
+  @Test func aWorkspaceInMemoryLeavesNothing() throws {
+    let script = """
+      create database d; create table d.t (ts timestamp, v int); insert into d.t values (now, 7);
+      rows = table(1 as id); database("dfs://d", VALUE, 1 2).createPartitionedTable(rows, `t, `id).tableInsert(rows)
+      """
+    var folders: Set<String> = []
+    for _ in 0..<2 {
+      let workspace = try Workspace(home: ":memory:")
+      try Session(in: workspace).evaluate(script)
+      folders.insert(workspace.site.settings.directory)
+      #expect(try Host.system.disk.exists(workspace.site.settings.directory + "/dfs"))
+      #expect(try !Host.system.disk.exists(workspace.site.settings.directory + "/series"))
+    }
+    #expect(try folders.count == 2 && !folders.contains { try Host.system.disk.exists($0) })
+  }
+
   @Test(arguments: [
     "x = 1", "share table(1 2 as a) as t",
     """

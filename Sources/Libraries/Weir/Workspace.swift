@@ -30,7 +30,7 @@ public final class Workspace: Sendable {
 
   /// - Parameters:
   ///   - home: the directory of databases; nil for that of the command, `$WEIR_HOME` or `~/.local/share/weir`.
-  ///     Time-series databases are kept only in a directory that is named here; with nil they end with the workspace.
+  ///     With `":memory:"`, all databases end with the workspace.
   ///   - isReadOnly: whether scripts may change no database. Then another process may use the same directory.
   ///   - moduleDirectories: where `use` looks for modules, in this order.
   ///   - configuration: lines `name=value`, as in a file for the command's option `--config`.
@@ -41,14 +41,15 @@ public final class Workspace: Sendable {
     home: String? = nil, isReadOnly: Bool = false, moduleDirectories: [String] = ["modules"],
     configuration: String = "", messages: @escaping @Sendable (String) -> Void = { print($0) }
   ) throws {
-    if let home { PendingReleases.shared.wait(for: home) }
+    let home = home ?? HomeDirectory.path
+    if home != HomeDirectory.memory { PendingReleases.shared.wait(for: home) }
     try self.init(
       on: .system, home: home, isReadOnly: isReadOnly, moduleDirectories: moduleDirectories,
       configuration: configuration, messages: messages)
   }
 
   package convenience init(
-    on host: Host, home: String?, isReadOnly: Bool, moduleDirectories: [String], configuration: String,
+    on host: Host, home: String, isReadOnly: Bool, moduleDirectories: [String], configuration: String,
     connector: ServerLink.Connector? = nil, messages: @escaping @Sendable (String) -> Void
   ) throws {
     var settings = SiteSettings(home: home, isReadOnly: isReadOnly)
@@ -63,7 +64,10 @@ public final class Workspace: Sendable {
     self.init(settings, moduleDirectories: moduleDirectories, on: host)
   }
 
-  init(_ settings: SiteSettings = SiteSettings(), moduleDirectories: [String] = ["modules"], on host: Host = .system) {
+  init(
+    _ settings: SiteSettings = SiteSettings(home: HomeDirectory.path), moduleDirectories: [String] = ["modules"],
+    on host: Host = .system
+  ) {
     site = Site(on: host, settings: settings)
     self.moduleDirectories = moduleDirectories
   }

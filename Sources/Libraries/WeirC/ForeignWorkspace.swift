@@ -52,9 +52,10 @@ final class ForeignWorkspace: @unchecked Sendable {
     self.gate = gate
     print = ForeignWorkspace.output(options.print, options.context, gate)
     notify = ForeignWorkspace.output(options.notify, options.context, gate)
-    (isHomeTemporary, isWriter) = (options.home == nil, !options.read_only)
+    let named: String? = options.home.map(SystemProcess.text).flatMap { $0 == HomeDirectory.memory ? nil : $0 }
+    (isHomeTemporary, isWriter) = (named == nil, !options.read_only)
     let disk = Host.system.disk
-    let path = try options.home.map(SystemProcess.text) ?? SystemProcess.makeTemporaryDirectory(prefix: "weir-")
+    let path = try named ?? SystemProcess.makeTemporaryDirectory(prefix: "weir-")
     // A program may change its directory while the workspace is open.
     home = FilePath.normalized(path.hasPrefix("/") ? path : FilePath.join(try disk.canonical("."), path))
     if isWriter { try ForeignWorkspace.claim(home) }

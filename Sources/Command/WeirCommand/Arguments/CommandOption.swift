@@ -81,8 +81,8 @@ package struct CommandOption: Sendable {
         + "directory"),
     CommandOption(
       kind: .home, names: ["--home"], operand: .directory,
-      summary: "use DIR as the data directory. The default is $WEIR_HOME. If neither is given, time-series "
-        + "databases are not saved, and other databases are stored in $XDG_DATA_HOME/weir or ~/.local/share/weir"),
+      summary: "use DIR as the data directory, or store nothing if DIR is :memory:. The default is $WEIR_HOME, "
+        + "or else $XDG_DATA_HOME/weir or ~/.local/share/weir"),
     CommandOption(
       kind: .readOnly, names: ["--read-only"], operand: .none,
       summary: "open the data directory read-only, so that another process can use it at the same time"),

@@ -61,9 +61,6 @@ struct CopyRequest {
     source = try Location(arguments.operands[0], as: "source", arguments)
     target = try Location(arguments.operands[1], as: "target", arguments)
     let isLocal: Bool = source.address == nil || target.address == nil
-    guard home != nil || !isLocal else {
-      throw UsageError(description: "a database without a URL is in the data directory: give --home DIR")
-    }
     self.home = isLocal ? home : nil
     self.zone = zone
     overwrites = arguments["--overwrite"] != nil

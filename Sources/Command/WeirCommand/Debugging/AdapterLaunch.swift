@@ -31,7 +31,7 @@ struct AdapterLaunch: Sendable {
       directory = FilePath.join(start, EditorURI.path(of: directory) ?? directory)
       tool.settings.moduleDirectories = tool.settings.moduleDirectories.map { FilePath.join(start, $0) }
       tool.settings.clusterPath = tool.settings.clusterPath.map { FilePath.join(start, $0) }
-      tool.site.home = tool.site.home.map { FilePath.join(start, $0) }
+      tool.site.anchorHome(at: start)
     }
     let program = try request.required("program", \.text)
     unit = try tool.reader.read(.file(FilePath.join(directory, EditorURI.path(of: program) ?? program)))

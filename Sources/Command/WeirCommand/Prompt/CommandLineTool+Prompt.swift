@@ -29,9 +29,9 @@ extension CommandLineTool {
   /// The tool with a data directory that stays the same after `.cd`.
   private var withAbsoluteHome: CommandLineTool {
     // Without a working directory the path stays as it is, and `.cd` refuses to leave it.
-    guard let home = site.home, let directory = try? host.disk.canonical(".") else { return self }
+    guard let directory = try? host.disk.canonical(".") else { return self }
     var tool = self
-    tool.site.home = FilePath.join(directory, home)
+    tool.site.anchorHome(at: directory)
     return tool
   }
 

@@ -23,8 +23,7 @@ package enum PromptEnvironment: String, CaseIterable, Sendable {
     case .threads: "how many threads a statement may use; the default is the number of cores"
     case .executionMode: "the default of the setting executionMode: normal, plain or eager"
     case .databases: "the data directory, unless --home is given"
-    case .data:
-      "without --home and WEIR_HOME, databases are kept in weir in it, or in ~/.local/share/weir; time-series databases then end with the process"
+    case .data: "without --home and WEIR_HOME, databases are kept in weir in it, or in ~/.local/share/weir"
     case .configuration: "where the init file is looked for; the default is ~/.config"
     case .home: "where the history is kept"
     }

@@ -71,9 +71,8 @@ package struct CommandLineTool: Sendable {
 
   /// - Returns: the end, where the configuration cannot be read.
   mutating func readConfiguration() -> ExitCode? {
-    (site.home, site.isReadOnly) = (settings.home ?? HomeDirectory.named, settings.isReadOnly)
+    (site.home, site.isReadOnly) = (settings.home ?? HomeDirectory.path, settings.isReadOnly)
     site.notify = { [notices] in notices.show($0) }
-    site.isAtTerminal = streams.errors.isTerminal
     if let zone = SystemProcess.environment("TZ"), TimeZone.described(by: zone, on: LocalDisk()) == nil {
       streams.report("weir: TZ=\(zone) is not a time zone that this machine knows, so local time is UTC")
     }

@@ -64,14 +64,19 @@ extension SubcommandArguments {
 extension CommandLineTool {
   fileprivate func backUp(_ directory: String?, to folder: String, rereads: Bool) -> ExitCode {
     carryOut {
-      let home = DatabaseHome(FilePath.normalized(directory ?? site.directory), on: host.disk, isReadOnly: true)
+      var source: SiteSettings = site
+      source.home = directory ?? site.home
+      let home = DatabaseHome(source.directory, on: host.disk, isReadOnly: true)
       let notify: (String) -> Void = { streams.report("weir: \($0)") }
       HomeBackup.notice(forTarget: folder).map(notify)
       var options = HomeBackup.Options(
         rereads: rereads, verify: { try StoreChecks.run($0) }, notify: { $0.forEach(notify) })
       // The owner of the home could not remove entries that root has written, so its drops would fail.
       if !FileOwnership.isForeign(home.directory) {
-        options.prepareFreeHome = { try StoreChecks.completeInventory(of: home) }
+        options.prepareFreeHome = {
+          try source.recordOutsideFolders(on: host.disk)
+          try StoreChecks.completeInventory(of: home)
+        }
       }
       let report = try BackupRequest.backUp(
         home, to: folder, options, identity: .random(in: 0...UInt64.max), notify: notify)

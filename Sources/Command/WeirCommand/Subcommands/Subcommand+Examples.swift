@@ -22,7 +22,10 @@ extension CommandLineTool {
       throw UsageError(description: "there is no example '\(word)', only \(examples.names.joined(separator: ", "))")
     }
     let (script, arguments) = (ScriptSource.file(examples.path(of: name)), Array(words.dropFirst()))
-    return isJSON ? runJSON(script, arguments: arguments) : runScript(script, arguments: arguments)
+    // `WEIR_HOME` has the user's own data, so it does not count.
+    var tool = self
+    tool.site.home = settings.home ?? HomeDirectory.memory
+    return isJSON ? tool.runJSON(script, arguments: arguments) : tool.runScript(script, arguments: arguments)
   }
 
   private func list(_ examples: ExampleFolder) -> ExitCode {

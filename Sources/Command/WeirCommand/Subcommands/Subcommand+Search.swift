@@ -40,6 +40,12 @@ extension CommandLineTool {
   }
 
   fileprivate func runSearchProgram(_ words: [String]) -> ExitCode {
+    guard !site.isInMemory else {
+      streams.report("weir: a search cluster outlives this command, so it needs a data directory other than `:memory:`")
+      return .usage
+    }
+    let watches: [WriteWatch] = site.watchDirectories(on: host.disk)
+    defer { withExtendedLifetime(watches) {} }
     do { try BackupFolder(site.directory, on: host.disk).prepareForUse(isReadOnly: site.isReadOnly) } catch {
       streams.report("weir: \(error)")
       return .inputOutput
@@ -53,6 +59,8 @@ extension CommandLineTool {
   fileprivate func serveCluster(folder: String) -> ExitCode {
     final class Flag: Sendable { let isRaised = Atomic(false) }
     let signal = Flag()
+    let watches: [WriteWatch] = site.watchDirectories(on: host.disk)
+    defer { withExtendedLifetime(watches) {} }
     do {
       try DetachedProcess.leaveCommand()
       let server = try HapeServer(folder: folder, try SearchPaths(disk: host.disk, home: site.directory), on: host)

@@ -37,8 +37,7 @@ extension Subcommand {
     SubcommandOption("--time-limit SECONDS", "stop a request after this time (no limit)"),
     SubcommandOption("--max-request-bytes N", "the maximum size of a request, also after decompression (1 GiB)"),
     SubcommandOption("--max-connections N", "the maximum number of connections on all ports together (512)"),
-    SubcommandOption(
-      "--cluster FILE", "run the Raft groups of FILE, with a port for each node (8901, …); --home keeps them"),
+    SubcommandOption("--cluster FILE", "run the Raft groups of FILE, with a port for each node (8901, …)"),
     .home,
   ]
 }
@@ -72,7 +71,8 @@ private struct ServeRequest {
     guard settings.simulationSeed == nil, settings.simulationStart == nil else {
       throw UsageError(description: "'\(arguments.command)' runs in real time, without --simulate")
     }
-    guard self.settings.clusterPath == nil || self.settings.home == nil || !self.settings.isReadOnly else {
+    let isInMemory: Bool = self.settings.home ?? HomeDirectory.path == HomeDirectory.memory
+    guard self.settings.clusterPath == nil || isInMemory || !self.settings.isReadOnly else {
       throw UsageError(description: "the nodes of '--cluster' write into '--home', so it cannot be '--read-only'")
     }
   }
@@ -88,8 +88,6 @@ extension CommandLineTool {
     let request = try ServeRequest(arguments, settings)
     var tool = self
     tool.settings = request.settings
-    // Time-series databases are kept only in a home that has been named.
-    tool.settings.home = request.settings.home ?? HomeDirectory.path
     if let failure = tool.readConfiguration() { return failure }
     // Standard error is the server's log. Only the first line of an entry starts at the margin, so no text forges one.
     tool.site.notify = { [notices] text in
@@ -146,7 +144,7 @@ extension CommandLineTool {
     // The reserve is made when the home is open, which may be in the start script.
     engine.session.site.databases.home.reserve.require()
     // The default home is opened at its first use, so that servers which store nothing can run side by side.
-    if request.settings.home ?? HomeDirectory.named != nil {
+    if !site.isInMemory, request.settings.home ?? HomeDirectory.named != nil || plan != nil {
       _ = try engine.session.site.databases.home.open()
       if !site.isReadOnly {
         try engine.session.site.databases.home.coverManifests()
@@ -160,9 +158,7 @@ extension CommandLineTool {
       }
       engine.session.site.retention.start(at: engine.session.site)
     }
-    if let plan, let nodePorts {
-      try plan.start(for: engine.session, nodePorts, keepsDisks: request.settings.home != nil)
-    }
+    if let plan, let nodePorts { try plan.start(for: engine.session, nodePorts) }
     return interrupts.whileCalling({
       isEnding.raise()
       engine.interrupt()

@@ -9,6 +9,7 @@ struct TestRun {
 
   init(tool: CommandLineTool, request: TestRequest) throws(UsageError) {
     var tool = tool
+    tool.site.home = request.settings.home ?? tool.settings.home ?? HomeDirectory.named ?? HomeDirectory.memory
     if request.coveragePath != nil {
       guard tool.site.probes == nil else {
         throw UsageError(description: "'--coverage' cannot be combined with '--profile'")
@@ -112,7 +113,6 @@ struct TestRun {
       host = tool.simulatedHost(seed: RunSettings.usualSeed)
     }
     var site = tool.site
-    site.home = after.home ?? site.home
     if after.isPortable { site.configuration.isPortable = true }
     var directories = before.moduleDirectories + after.moduleDirectories
     if directories.isEmpty {

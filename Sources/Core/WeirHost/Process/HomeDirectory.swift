@@ -1,5 +1,8 @@
 /// The default directory for databases and other durable data.
 package enum HomeDirectory {
+  /// The name that stands for a data directory which keeps nothing.
+  package static let memory: String = ":memory:"
+
   /// `$WEIR_HOME`; nil where it is not set.
   package static var named: String? { value("WEIR_HOME") }
 

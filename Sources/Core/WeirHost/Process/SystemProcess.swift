@@ -28,6 +28,7 @@ package enum SystemProcess {
   package static func end(_ status: Int32) -> Never {
     guard AbandonableCall.isRunning else { exit(status) }
     // `exit` would wait for the abandoned call.
+    ScratchDirectory.removeAll()
     fflush(nil)
     _exit(status)
   }

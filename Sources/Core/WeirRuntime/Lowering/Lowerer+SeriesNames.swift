@@ -74,7 +74,7 @@ extension Lowerer {
   private func isDatabase(_ name: String, isQuoted: Bool) -> Bool {
     if unitDatabases.contains(name.lowercased()) { return true }
     let wanted = isQuoted ? name : name.lowercased()
-    let exists = foundDatabases[wanted] ?? (session.timeSeries?.hasDatabase(wanted) == true)
+    let exists = foundDatabases[wanted] ?? session.isTimeSeriesDatabase(wanted)
     foundDatabases[wanted] = exists
     if exists { return true }
     // For TDengine's clients a name without another meaning is a database, perhaps a missing one.

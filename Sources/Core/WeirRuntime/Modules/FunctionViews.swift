@@ -30,7 +30,7 @@ package final class FunctionViews: Sendable {
   private let known = Mutex<[String: Result<FunctionView, KernelError>]?>(nil)
 
   init(_ settings: SiteSettings) {
-    directory = FilePath.join(FilePath.normalized(settings.home ?? HomeDirectory.path), "functionViews")
+    directory = FilePath.join(settings.directory, "functionViews")
     isReadOnly = settings.isReadOnly
     notify = settings.notify
   }

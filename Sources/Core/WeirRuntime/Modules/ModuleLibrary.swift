@@ -204,6 +204,14 @@ package final class ModuleLibrary {
       at: span, hint: ModuleLibrary.vendorModules.contains(name) ? ModuleLibrary.vendorAdvice : nil)
   }
 
+  /// Whether a word is the name of a plug-in, or of an entry of the search directories. Case does not count.
+  func mayHave(_ word: String, in session: SessionContext) -> Bool {
+    // `use` reports a directory that cannot be read.
+    let entries: [String] = directories.flatMap { (try? session.moduleDisk.list($0)) ?? [] }
+    let names: [String] = entries + session.catalog.plugIns.map(\.name) + Array(texts.keys)
+    return names.contains { $0.prefix { $0 != "." && $0 != ":" }.lowercased() == word.lowercased() }
+  }
+
   /// Modules of DolphinDB that scripts use without having a copy.
   private static let vendorModules = ["ops", "ta", "mytt", "wq101alpha", "gtja191Alpha"]
   private static let vendorAdvice =

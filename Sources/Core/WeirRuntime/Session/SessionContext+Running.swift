@@ -103,7 +103,7 @@ extension SessionContext {
     nonisolated(unsafe) let session = self
     var names = TimeSeriesNames()
     names.isDatabaseInUse = timeSeriesDatabase != nil || prefersTimeSeries
-    names.isDatabase = { session.timeSeries?.hasDatabase($0) == true }
+    names.isDatabase = { session.isTimeSeriesDatabase($0) }
     names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
     names.isSchema = { Lowerer(session: session).isSchemaOfTables($0) }
     names.isTable = { session.timeSeries?.hasTable($0.lowercased(), in: session) == true }

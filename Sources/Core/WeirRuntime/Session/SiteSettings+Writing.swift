@@ -37,3 +37,10 @@ extension SiteSettings {
     }
   }
 }
+
+extension SessionContext {
+  /// The hint for the error that a database exists already. A client of a server cannot follow it.
+  package var memoryHint: String? {
+    isRemote || site.settings.isInMemory ? nil : "a run with `--home :memory:` starts empty, and stores nothing"
+  }
+}

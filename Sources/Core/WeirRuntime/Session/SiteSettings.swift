@@ -5,8 +5,11 @@ import WeirTables
 
 /// Settings of a site: directories, access to the disk, configuration.
 package struct SiteSettings: Sendable {
-  /// The home directory; nil for the default (`HomeDirectory`).
-  package var home: String?
+  /// The home directory, or `HomeDirectory.memory`. It is nil for a site that only serves a tool, such as an editor.
+  /// Such a site has no stored time-series databases, and finds all other data in the default directory.
+  package var home: String? { didSet { chooseScratch() } }
+  /// The directory that stands in for `HomeDirectory.memory`. The copies of these settings share it.
+  private var scratch: ScratchDirectory?
   /// Whether `writeLog` writes to `notify` if there is no `logFile`.
   package var showsLog: Bool = false
   /// Whether `home` is removed at the end, so that no user expects it to keep a table.
@@ -24,8 +27,6 @@ package struct SiteSettings: Sendable {
   package var commonLogins: RemoteLogins?
   /// Prints notices. In the settings of a `Site` it also sends them to the client that the calling task works for.
   package var notify: @Sendable (String) -> Void = { print($0) }
-  /// Whether a person reads those lines at a terminal, so that advice is wanted.
-  package var isAtTerminal = false
   package var remote = RemoteSettings()
   /// Opens the connections of `xdb` and `notify`; nil in a program that does not link the socket library.
   package var connector: ServerLink.Connector?
@@ -34,10 +35,21 @@ package struct SiteSettings: Sendable {
 
   package init(home: String? = nil, isReadOnly: Bool = false, configuration: Configuration = Configuration()) {
     (self.home, self.isReadOnly, self.configuration) = (home, isReadOnly, configuration)
+    chooseScratch()
+  }
+
+  private mutating func chooseScratch() {
+    scratch = home ?? HomeDirectory.path == HomeDirectory.memory ? scratch ?? ScratchDirectory() : nil
   }
 
   /// The home directory, with the default resolved.
-  package var directory: String { FilePath.normalized(home ?? HomeDirectory.path) }
+  package var directory: String { scratch?.path ?? FilePath.normalized(home ?? HomeDirectory.path) }
+
+  /// Whether time-series databases and the nodes of a served cluster are in memory.
+  package var isInMemory: Bool { home == nil || scratch != nil }
+
+  /// Makes the home directory independent of the working directory.
+  package mutating func anchorHome(at start: String) { if !isInMemory { home = home.map { FilePath.join(start, $0) } } }
 
   /// The directory of persisted stream tables: `persistenceDir`, else `persistence` in the home directory; nil where
   /// the configuration leaves it empty.

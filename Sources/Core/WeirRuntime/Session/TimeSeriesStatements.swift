@@ -10,7 +10,8 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
 
   /// Whether there is a time-series database of this name, as it is or in small letters. A name without backquotes
   /// has to be passed in small letters.
-  func hasDatabase(_ name: String) -> Bool
+  /// - Parameter isModule: whether the name may mean a module. The answer then does not lock the data directory.
+  func hasDatabase(_ name: String, isModule: () -> Bool) -> Bool
 
   /// Changes whenever a database is created or dropped.
   var databaseChanges: Int { get }
@@ -130,4 +131,8 @@ package enum TimeSeriesRows {
 extension SessionContext {
   /// Nil where the catalog has no such statements.
   package var timeSeries: (any TimeSeriesStatements)? { catalog.timeSeries?(self) }
+
+  func isTimeSeriesDatabase(_ name: String) -> Bool {
+    timeSeries?.hasDatabase(name) { modules.mayHave(name, in: self) } == true
+  }
 }

@@ -50,19 +50,25 @@ extension SessionContext {
     byte &- 48 <= 9 || (byte | 32) &- 97 <= 25 || byte == UInt8(ascii: "_") || byte >= 128
   }
 
-  /// Warns of a table from `create table` that the named data directory does not keep. Scripts also make such tables
-  /// for intermediate results. So a table is quiet if the script goes on to use it, unless it looks like a time series.
+  /// Warns of a table from `create table` that the data directory does not keep. Scripts also make such tables for
+  /// intermediate results, so a table is quiet if the script goes on to use it.
+  /// - Throws: `.value` for a table that looks like a time series, whose author may expect it to be stored.
   func warnOfTemporaryTable(_ name: String, startsWithTime: Bool, at span: SourceSpan) throws {
-    guard site.settings.home != nil, !site.settings.isHomeTemporary, !hasTemporaryHome, !site.settings.isReadOnly,
-      !host.isSimulated, let source = sources[span], !givenWarnings.has(.init(warning: .temporaryTable, span: span))
+    guard !site.settings.isInMemory, !site.settings.isHomeTemporary, !hasTemporaryHome, !site.settings.isReadOnly,
+      !host.isSimulated, let source = sources[span]
     else { return }
-    guard startsWithTime || source.isSQLFile || !Self.uses(name, in: source.bytes.dropFirst(Int(span.end))) else {
+    let hint: String =
+      "to store it, first run `create database d` and `use d`, or create a dfs:// table; "
+      + "else write `create local temporary table`"
+    guard !startsWithTime else {
+      throw ScriptError(
+        .value, "no database is in use, so the table `\(name)` would not be stored", at: span, hint: hint)
+    }
+    guard !givenWarnings.has(.init(warning: .temporaryTable, span: span)) else { return }
+    guard source.isSQLFile || !Self.uses(name, in: source.bytes.dropFirst(Int(span.end))) else {
       return expect([.temporaryTable], at: span)
     }
-    try warn(
-      .temporaryTable, at: span, "the table `\(name)` is in memory, and ends with the session",
-      hint: "to store it, first run `create database d` and `use d`, or create a dfs:// table; "
-        + "else write `create local temporary table`")
+    try warn(.temporaryTable, at: span, "the table `\(name)` is in memory, and ends with the session", hint: hint)
   }
 
   /// Whether a text names a table other than as the target of an `insert`.

@@ -105,8 +105,8 @@ package final class DatabaseHome: Sendable {
         let process = holder.map { " \($0)" } ?? ""
         throw KernelError(
           .io,
-          "another process\(process) uses the home directory '\(directory)': give this one another with --home, or only read it with --read-only"
-        )
+          "another process\(process) uses the home directory '\(directory)': give this one another with --home, "
+            + "only read it with --read-only, or store nothing with --home :memory:")
       }
     }
   }

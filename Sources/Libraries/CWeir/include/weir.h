@@ -95,7 +95,7 @@ typedef void (*weir_output)(void *context, const char *text, size_t length);
 
 /* Zero is the default of each member. */
 typedef struct weir_options {
-  const char *home;               /* the directory of databases; NULL: a temporary one, removed at the end */
+  const char *home;               /* the directory of databases; NULL or ":memory:": a temporary one, removed at the end */
   bool read_only;                 /* scripts may change no database */
   const char *const *module_dirs; /* where `use` looks, up to a NULL; NULL: "modules" */
   const char *config;             /* lines `name=value` */

@@ -69,7 +69,7 @@ def _session(options: dict[str, list[str]], namespace: dict[str, Any]) -> Sessio
             raise UsageError(f"--session: Python's variable `{name}` holds no weir.Session")
         return session
     for directory in options["--home"]:
-        home = os.path.abspath(os.path.expanduser(directory))
+        home = directory if directory == ":memory:" else os.path.abspath(os.path.expanduser(directory))
         if home not in _home_sessions:
             _home_sessions[home] = connect(home)
         return _home_sessions[home]

@@ -484,13 +484,10 @@ def connect(
     times with a zone are converted to, as after `set timezone`. With `warnings`, the warnings and notices of a call go
     through the module `warnings` instead of `sys.stderr`. `policy` limits the scripts of the session.
     """
-    session = _open(home, read_only, module_dirs, config)
+    session = _open(None if home == ":memory:" else home, read_only, module_dirs, config)
     session._uses_warnings = warnings
     try:
         with session._noticing():
-            if home == ":memory:":
-                advice = "omit `home` for a temporary one, or write `./:memory:`"
-                _notices.warn("memory-directory", f"`:memory:` is the name of a data directory here; {advice}")
             if timezone is not None:
                 if set(str(timezone)) & set("'\\\n"):
                     raise refusal("value", f"there is no time zone {timezone!r}")

@@ -6,7 +6,7 @@ import WeirTables
 ///
 ///     let plan = try ClusterPlan(configuration, path: "cluster.cfg", controller: settings)
 ///     let ports = try NodePorts(plan, options, main: port, resources)
-///     try plan.start(for: session, ports, keepsDisks: true)
+///     try plan.start(for: session, ports)
 package struct ClusterPlan {
   package let path: String
   /// The aliases of the nodes, and the ports that they ask for: that of `ALIAS.localSite`, else 8901 and the next ones.
@@ -38,13 +38,11 @@ package struct ClusterPlan {
   }
 
   /// Starts the nodes, and waits until each group has a leader and its running members have all committed rows.
-  /// - Parameters:
-  ///   - session: its site becomes the controller.
-  ///   - keepsDisks: whether the disks of the nodes are folders in the controller's home.
+  /// - Parameter session: its site becomes the controller, whose home has the disks of the nodes.
   /// - Throws: `.io` for a home of another cluster, and for damage that leaves a group without a majority.
-  package func start(for session: SessionContext, _ ports: any ClusterPorts, keepsDisks: Bool) throws {
+  package func start(for session: SessionContext, _ ports: any ClusterPorts) throws {
     let site = session.site
-    let home = keepsDisks ? ClusterHome(in: site.settings.directory, on: site.host.disk) : nil
+    let home = site.settings.isInMemory ? nil : ClusterHome(in: site.settings.directory, on: site.host.disk)
     let cluster = try SimulatedCluster(
       configuration, seed: 1, isSimulated: false, service: ClusterService(site, ports, home), for: session)
     ClusterBoard.of(session).add(cluster)

@@ -7,9 +7,10 @@ import WeirTables
 extension SeriesSite: TimeSeriesStatements {
   package var areHeldByThisTask: Bool { lock.isHeldByThisTask }
 
-  package func hasDatabase(_ name: String) -> Bool {
+  package func hasDatabase(_ name: String, isModule: () -> Bool = { false }) -> Bool {
     let small = name.lowercased()
-    return InformationSchema.names.contains(small) || isKnown(small) || small != name && isKnown(name)
+    return InformationSchema.names.contains(small) || isKnown(small, isModule: isModule)
+      || small != name && isKnown(name, isModule: isModule)
   }
 
   package var databaseChanges: Int { databaseChangeCount.load(ordering: .relaxed) }

@@ -219,10 +219,10 @@ package final class SeriesSite: @unchecked Sendable {
 
   // MARK: Names
 
-  func isKnown(_ name: String) -> Bool {
+  func isKnown(_ name: String, isModule: () -> Bool = { false }) -> Bool {
     lock.withLock {
       // The statement that names the database tells what is wrong.
-      do { if depth == 0 { try openJournal() } } catch { return true }
+      do { if depth == 0 { try readNames(isModule: isModule) } } catch { return true }
       return isListed(name)
     }
   }

@@ -33,7 +33,7 @@ final class CreateDatabaseAction: CatalogAction {
     guard case .directory(let directory) = name else { return try makeSchema(frame, databases) }
     if try databases.exists(directory) {
       if ifNotExists { return }
-      throw KernelError(.name, "The database \(directory) already exists.")
+      throw KernelError(.name, "The database \(directory) already exists.", hint: frame.session.memoryHint)
     }
     try make(directory, frame, databases)
   }

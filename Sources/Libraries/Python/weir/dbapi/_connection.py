@@ -121,7 +121,6 @@ def connect(
     _session._check_timeout(timeout)
     milliseconds: int = int(min(timeout * 1000, _MILLISECONDS_MAX))
     with _errors.translated():
-        home = None if home == ":memory:" else home
         session: Session = _session.connect(home, read_only, module_dirs, config, timezone, warnings=True)
     lib.weir_set_busy_timeout(session._handle, milliseconds)
     return Connection(session)

@@ -5,11 +5,11 @@ import WeirStorage
 import WeirSyntax
 import WeirTables
 
-// With a home directory that was named, the effects of a statement are in the journal before they are applied. The
+// Unless the site is in memory, the effects of a statement are in the journal before they are applied. The
 // output of streams follows as effects, too. `SeriesSite+Opening` reads them.
 extension SeriesSite {
-  var hasHome: Bool { site.settings.home != nil }
-  var home: DatabaseHome? { site.settings.home == nil ? nil : site.databases.home }
+  var hasHome: Bool { !site.settings.isInMemory }
+  var home: DatabaseHome? { hasHome ? site.databases.home : nil }
 
   /// See `DiskReserve.freeingSpace`.
   func freeingSpace(leavesHalf: Bool, _ body: () throws -> Void) rethrows {

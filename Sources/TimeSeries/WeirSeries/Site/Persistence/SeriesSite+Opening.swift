@@ -61,6 +61,16 @@ extension SeriesSite {
     }
   }
 
+  /// Reads the journal to look a name up. A script that only uses a module must neither take the lock of the data
+  /// directory nor fail for it, so it reads as with `--read-only`.
+  func readNames(isModule: () -> Bool) throws {
+    guard journal == nil, let home, !site.isClosed, !home.isReadOnly, !home.isLocked,
+      try SeriesJournal.exists(in: directory(home), on: home.disk)
+    else { return try openJournal() }
+    // A statement on a database reports why the directory cannot be locked.
+    if isModule() || (try? home.open()) == nil { try followJournal(home) } else { try openJournal() }
+  }
+
   /// Repeats an opening that lacks memory: without the large states of streams, then without any.
   private func suspendingStreamsForRoom(_ open: () throws -> Void) throws {
     defer { streamBytesMax = .max }

@@ -83,7 +83,7 @@ struct StatementRun {
     }
     if site.isListed(name) {
       if create.ifNotExists { return }
-      throw KernelError(existing: .database, "Database already exists: \(name)")
+      throw KernelError(existing: .database, "Database already exists: \(name)").hinting(session.memoryHint)
     }
     var precision = TimePrecision.milliseconds
     for option in create.options where option.keyword?.text.lowercased() == "precision" {
@@ -98,9 +98,6 @@ struct StatementRun {
       .createDatabase(name, precision, syncDelay: try syncDelay(create.options)),
       .setRetention(database: name, try retention(Retention(), create.options)),
     ])
-    if !site.hasHome, site.site.settings.isAtTerminal, site.listedDatabases.count == 1 {
-      site.tell("the database `\(name)` ends with this process: to keep it, give --home DIR or set WEIR_HOME")
-    }
   }
 
   private func retention(_ old: Retention, _ options: [Argument]) throws -> Retention {
