@@ -30,6 +30,17 @@ import WeirRuntime
       }
     }
     for link in written.flatMap(\.links) where link.hasSuffix(".svg") { try comparePicture(link, of: page, shell) }
+    try requireOwnData(of: page, actual, shell)
+  }
+
+  /// The examples of a page must leave a reader's own data alone, and give the same results when they run again.
+  private func requireOwnData(of page: Page, _ parts: [PagePart], _ shell: ScratchShell) throws {
+    let stored: [String] = try shell.run("find . ~ -name lock -o -name private.lock 2>/dev/null").lines
+    let foreign: [String] = stored.filter { !$0.hasPrefix("./example-") }
+    #expect(foreign == [], "\(page.name) needs `--home :memory:`, or a directory whose name begins with `example-`")
+    guard !stored.isEmpty else { return }
+    let changes = try PageRun(parts, in: shell).parts.flatMap(\.lines).difference(from: parts.flatMap(\.lines))
+    #expect(changes.isEmpty, "\(page.name) differs in its second run: \(Array(changes))")
   }
 
   /// An example of the page must have written a file with the name and the bytes of the picture.

@@ -2,7 +2,7 @@ import WeirRuntime
 
 // The statements and clauses of time-series databases.
 extension LanguageTopic {
-  private static let database = "create database power; use power;\n"
+  static let database = "drop database if exists weir_example; create database weir_example; use weir_example;\n"
   private static let meters =
     database + "create stable meters (ts timestamp, v int) tags (city varchar(9));\n"
     + "insert into d1 using meters tags ('Oslo') values (0, 1) (10000, 1) (130000, 4);\n"
@@ -22,9 +22,9 @@ extension LanguageTopic {
     LanguageTopic(
       name: "create database", otherNames: ["database", "keep", "precision", "tdengine", "taos"],
       form: "create database [if not exists] NAME [precision 'ms'|'us'|'ns'] [keep DAYS]",
-      summary: "Makes a time-series database, whose SQL is that of TDengine: see `.manual tdengine`. It is kept on "
-        + "disk only with `--home` or WEIR_HOME. Partitioned `dfs://` databases are in `.manual storage`.",
-      example: Example(database + "show user databases;", gives: "name\n-----\npower")),
+      summary: "Makes a time-series database, whose SQL is that of TDengine: see `.manual tdengine`. It is stored "
+        + "in the data directory. Partitioned `dfs://` databases are in `.manual storage`.",
+      example: Example(database + "show user databases;", gives: "name\n------------\nweir_example")),
     LanguageTopic(
       name: "use", otherNames: [], form: "use DATABASE",
       summary: "Chooses the time-series database whose tables need no prefix. `DATABASE.TABLE` works without it.",

@@ -191,7 +191,7 @@ package struct LanguageTopic: Sendable {
       summary:
         "In a time-series database: keeps a table up to date with the results of a query, as rows come, change and go.",
       example: Example(
-        "create database power\nuse power\ncreate table d(ts timestamp, v int)\ncreate stream s into sums as select _wstart, sum(v) total from d interval(1m)\ninsert into d values ('2024-05-01 08:00:01', 1) ('2024-05-01 08:00:02', 2)\nselect total from sums",
+        database + "create table d(ts timestamp, v int)\ncreate stream s into sums as select _wstart, sum(v) total from d interval(1m)\ninsert into d values ('2024-05-01 08:00:01', 1) ('2024-05-01 08:00:02', 2)\nselect total from sums",
         gives: "total\n-----\n3")),
     LanguageTopic(
       name: "@state", otherNames: ["@jit"], form: "@state def NAME(PARAMETERS) { … }",

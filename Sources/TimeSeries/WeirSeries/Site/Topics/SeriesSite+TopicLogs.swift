@@ -91,7 +91,7 @@ extension SeriesSite {
   /// - Precondition: the task has all databases.
   func log(of topic: SeriesTopic, _ scope: TopicScope) throws -> TopicLog {
     guard let journal = try journalForWriting(), let home else {
-      throw KernelError.unsupported("consumers need a home directory")
+      throw KernelError.unsupported("consumers need a data directory other than `:memory:`")
     }
     if let known = try topicLogs.log(of: topic) { return known }
     let (name, clock) = (TopicLogs.name(of: topic), site.host.clock)
