@@ -61,8 +61,8 @@ extension SessionContext {
       "to store it, first run `create database d` and `use d`, or create a dfs:// table; "
       + "else write `create local temporary table`"
     guard !startsWithTime else {
-      throw ScriptError(
-        .value, "no database is in use, so the table `\(name)` would not be stored", at: span, hint: hint)
+      let text: String = "no database is in use, so the table `\(name)` would not be stored"
+      throw ScriptError(KernelError(refusing: .temporaryTable, text, spelling: hint), at: span)
     }
     guard !givenWarnings.has(.init(warning: .temporaryTable, span: span)) else { return }
     guard source.isSQLFile || !Self.uses(name, in: source.bytes.dropFirst(Int(span.end))) else {
