@@ -41,6 +41,6 @@ extension SiteSettings {
 extension SessionContext {
   /// The hint for the error that a database exists already. A client of a server cannot follow it.
   package var memoryHint: String? {
-    isRemote || site.settings.isInMemory ? nil : "a run with `--home :memory:` starts empty, and stores nothing"
+    isRemote || site.settings.isInMemory ? nil : "`--home :memory:` gives a run that starts empty and stores nothing"
   }
 }
