@@ -58,6 +58,8 @@ def forged(log):
 def test_an_error_hides_the_password(tmp_path, script):
     done = run(tmp_path, "-c", script % SECRET)
     assert done.returncode == 1 and "***" in done.stderr and SECRET not in done.stdout + done.stderr
+    done = run(tmp_path, "--json", "-c", script % SECRET)
+    assert done.returncode == 1 and SECRET not in done.stdout + done.stderr
 
 
 def test_other_strings_stay_in_an_error(tmp_path):

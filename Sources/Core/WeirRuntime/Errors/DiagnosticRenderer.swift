@@ -48,9 +48,6 @@ package enum DiagnosticRenderer {
     let text = source.maskedLines(line...line)[0]
     let end = source.position(of: max(span.end, span.start))
     let last = end.line == line ? end.column : text.unicodeScalars.count + 1
-    // A syntax error quotes the token that it points at.
-    let token = { (line: String) in Array(line.unicodeScalars.dropFirst(column - 1).prefix(max(0, last - column))) }
-    let heading = Secrets.replacing(token(source.line(line)), by: token(text), in: heading)
     let window = Window(text, column: column, end: last, lengthMax: min(160, max(20, style.width - 6)))
     // Tabs are kept, so that the caret stands below its letter however wide a tab is.
     let before = ControlCharacters.escaped(String(String.UnicodeScalarView(window.before))).unicodeScalars

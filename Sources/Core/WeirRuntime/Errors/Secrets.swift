@@ -251,6 +251,23 @@ package enum Secrets {
   }
 }
 
+extension ScriptError {
+  /// A syntax error quotes the token that it points at, which may be a password. This one quotes stars instead.
+  package init(_ error: SyntaxError, in source: SourceText) {
+    self.init(error, at: error.span)
+    let start = source.position(of: error.span.start)
+    let end = source.position(of: max(error.span.end, error.span.start))
+    func token(_ line: String) -> [Unicode.Scalar] {
+      let rest = line.unicodeScalars.dropFirst(start.column - 1)
+      return Array(end.line == start.line ? rest.prefix(end.column - start.column) : rest)
+    }
+    let written: [Unicode.Scalar] = token(source.line(start.line))
+    let masked: [Unicode.Scalar] = token(source.maskedLines(start.line...start.line)[0])
+    text = Secrets.replacing(written, by: masked, in: text)
+    hint = hint.map { Secrets.replacing(written, by: masked, in: $0) }
+  }
+}
+
 extension SourceText {
   /// The text of some lines, with passwords hidden. The call that takes a password may begin on an earlier line.
   package func maskedLines(_ lines: ClosedRange<Int>) -> [String] {

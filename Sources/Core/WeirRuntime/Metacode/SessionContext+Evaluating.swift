@@ -76,7 +76,8 @@ extension SessionContext {
       } catch {
         try Interruption.check()
         guard let list = itemList(in: text, lowerer, scope) else {
-          throw ScriptError(.syntax, "\(function): \(error.message)", at: .none, hint: error.hint)
+          let masked = ScriptError(error, in: source)
+          throw ScriptError(.syntax, "\(function): \(masked.text)", at: .none, hint: masked.hint)
         }
         content = list
       }

@@ -90,7 +90,7 @@ package struct UnitReader {
       options.takesParameters = takesParameters
       let parsed = parseUnit(source, options: options)
       if takesParameters { (parameters, words) = (parsed.parameters, parsed.words) }
-      errors += parsed.diagnostics.map { ScriptError($0, at: $0.span) }
+      errors += parsed.diagnostics.map { ScriptError($0, in: source) }
       var statements: [Statement] = []
       for statement in parsed.unit.statements {
         switch statement.kind {

@@ -29,7 +29,7 @@ package struct PreparedStatement {
     }
     let source = session.addSource(joined(with: Self.name), name: "statement", reading: .request)
     let parsed = parseUnit(source, options: session.parserOptions())
-    if let error = parsed.diagnostics.first { throw ScriptError(error, at: .none) }
+    if let error = parsed.diagnostics.first { throw ScriptError(error, in: source) }
     guard parameterCount == 0 || !parsed.unit.statements.contains(where: Self.isDefinition) else {
       throw KernelError.unsupported("`create`, `alter`, `drop` and `use` take no parameters")
     }
