@@ -27,7 +27,7 @@ enum DatabaseCreation {
     if kind != nil { try checkLocations(call, levels) }
     let database = try call.session.databases.make(
       directory, levels: levels, sequenceCount: sequence, engine: engine, atomicity: atomicity,
-      granularity: granularity)
+      granularity: granularity, hintIfUnlike: call.session.memoryHint)
     if kind == nil { try checkLocations(call, database.levels.map(\.scheme)) }
     if let granularity, granularity.uppercased() != database.granularity {
       try call.warnOfIgnored(["chunkGranularity"], "\(database.directory) exists, with \(database.granularity)")

@@ -157,7 +157,8 @@ package final class DatabaseCatalog: Sendable {
   /// - Throws: `.value` when a database exists that differs in levels, engine or atomicity.
   package func make(
     _ directory: String, levels: [PartitionScheme], sequenceCount: Int? = nil, engine: String? = nil,
-    atomicity: String? = nil, granularity: String? = nil, fill: ((Database) throws -> Void)? = nil
+    atomicity: String? = nil, granularity: String? = nil, hintIfUnlike: String? = nil,
+    fill: ((Database) throws -> Void)? = nil
   ) throws -> Database {
     let engine = try engine.map { try DatabaseCatalog.word($0, among: ["OLAP", "TSDB", "PKEY"], "engine") }
     for level in levels where level.type.isFloating || level.type.isDecimal || level.type == .bool {
@@ -174,8 +175,10 @@ package final class DatabaseCatalog: Sendable {
         guard database.isLike(levels, sequenceCount), engine ?? database.engine == database.engine,
           atomicity ?? database.atomicity == database.atomicity
         else {
-          throw KernelError.value(
-            "The database \(place.directory) already exists with another partition scheme, engine or atomicity.")
+          throw KernelError(
+            .value,
+            "The database \(place.directory) already exists with another partition scheme, engine or atomicity.",
+            hint: hintIfUnlike)
         }
         return (database, false)
       }
