@@ -5,6 +5,7 @@ import re
 import shutil
 import stat
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -190,3 +191,15 @@ def test_a_backup_copies_the_tables_and_offsets_of_an_outside_folder(tmp_path):
     assert "is missing" in run("backup", "copy", "--home", "home", status=3)
     read = PERSISTED + subscribe % -2 + "print(exec v from ticks); getTopicProcessedOffset(topic)"
     assert run("--home", "copy", "-c", read).split()[:2] == ["[1,2,3]", "2"]
+
+
+def test_the_stored_record_of_an_outside_folder_is_read(tmp_path):
+    shutil.unpack_archive(Path(__file__).parents[2] / "StoredFormats/outside-folder/home.tar.gz", tmp_path)
+    assert "the folder '/tmp/weir-sample-outside' is missing" in run("backup", "copy", "--home", "home", status=3)
+    (tmp_path / "home/.persistence").write_text("weirdir2\n/tmp")
+    assert "written by a newer Weir" in run("backup", "copy", "--home", "home", status=3)
+
+
+def test_a_database_with_another_scheme_names_the_option():
+    run("-c", PARTITIONED)
+    assert "--home :memory:" in run("-c", 'db = database("dfs://hr", HASH, [INT, 2])', status=1)

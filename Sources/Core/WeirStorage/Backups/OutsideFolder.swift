@@ -8,9 +8,12 @@ package enum OutsideFolder: String, CaseIterable, Sendable {
 
   var recordName: String { "." + rawValue }
 
+  /// The format mark, which the path follows.
+  private static let mark: [UInt8] = Array("weirdir1\n".utf8)
+
   /// Records the location of the folder, or removes the record if the folder lies inside the data directory.
   package func record(_ location: String, in home: String, on disk: any Disk) throws(HostError) {
-    let (path, bytes) = (FilePath.join(home, recordName), Array(LocalDisk.absolute(location).utf8))
+    let (path, bytes) = (FilePath.join(home, recordName), Self.mark + LocalDisk.absolute(location).utf8)
     guard !LocalDisk.isPath(location, within: home) else { return try disk.removeTree(path) }
     if try disk.exists(path), try disk.contents(of: path) == bytes { return }
     try disk.makeDurableDirectories(home)
@@ -22,7 +25,11 @@ package enum OutsideFolder: String, CaseIterable, Sendable {
   fileprivate func location(for home: String, on disk: any Disk) throws -> String? {
     let path: String = FilePath.join(home, recordName)
     guard try disk.exists(path) else { return nil }
-    let location: String = String(decoding: try disk.contents(of: path), as: UTF8.self)
+    let bytes: [UInt8] = try disk.contents(of: path)
+    guard bytes.starts(with: Self.mark) else {
+      throw KernelError(.io, "'\(path)' is damaged, or was written by a newer Weir")
+    }
+    let location: String = String(decoding: bytes.dropFirst(Self.mark.count), as: UTF8.self)
     guard try disk.exists(location) else {
       throw KernelError(.io, "the folder '\(location)' is missing (to accept the loss, remove '\(path)')")
     }
