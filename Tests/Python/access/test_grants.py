@@ -230,3 +230,10 @@ def test_only_administrators_read_a_copy_of_the_data_directory(server):
         assert "only administrators" in server.sql(script, **ANN).get("desc", ""), script
     assert [server.rows(script) for script in reads] == [[[8]]] * 2
     rows(server, "saveText(table(1 as v), 'files/own.csv'); loadText('files/own.csv')", ANN)
+
+
+def test_an_answer_shows_no_rows_of_a_handle(filled):
+    script = "wideRows(loadWideTable('shop', 't'), [`wage])"
+    assert SECRET in str(connect(filled, "admin", "123456").run(script))
+    for answer in script, f"[{script}, 1]":
+        assert SECRET not in text_of(connect(filled, "ann", "her-word").run)(answer)

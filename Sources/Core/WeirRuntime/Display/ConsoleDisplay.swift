@@ -28,7 +28,10 @@ package enum ConsoleDisplay {
   /// A drawing, the rows of an engine that has some, or the name of the object.
   private static func resource(_ value: borrowing Cell, _ options: DisplayOptions) throws -> String {
     if let drawing = value.object as? any Drawing { return drawing.text(width: options.columnsWidth) }
-    guard let rows = try? value.readableRows() else { return objectText(value) }
+    // A server may format an answer outside of its session, where the gate would let everybody pass.
+    guard !AccessGate.isActive || Principal.current != nil, let rows = try? value.readableRows() else {
+      return objectText(value)
+    }
     return try table(Table(rows), options)
   }
 

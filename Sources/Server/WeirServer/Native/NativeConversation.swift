@@ -99,7 +99,7 @@ final class NativeConversation {
 
   private func send(_ answer: WireAnswer) throws {
     try awaitNode()
-    try answer.write(session: Int64(session.peer.id), to: writer)
+    try session.context.principal.acting { try answer.write(session: Int64(session.peer.id), to: writer) }
   }
 
   func failure(_ error: any Error) -> WireAnswer {
