@@ -237,3 +237,11 @@ def test_an_answer_shows_no_rows_of_a_handle(filled):
     assert SECRET in str(connect(filled, "admin", "123456").run(script))
     for answer in script, f"[{script}, 1]":
         assert SECRET not in text_of(connect(filled, "ann", "her-word").run)(answer)
+
+
+def test_the_owner_of_an_emptied_instance_does_not_get_its_successor(filled):
+    admin, ann = connect(filled, "admin", "123456"), connect(filled, "ann", "her-word")
+    admin.run("alter user ann createdb 1")
+    ann.run("t = createWideTable('hr', 't', 'id', LONG); dropWideTable('hr', 't')")
+    admin.run(f"alter user ann createdb 0; putRow(createWideTable('hr', 'pay', 'id', LONG), 1, {{wage: {SECRET}}})")
+    assert "NoPrivilege" in text_of(ann.run)("select * from loadWideTable('hr', 'pay')")

@@ -61,10 +61,13 @@ final class WideStore: @unchecked Sendable {
       if let table = try table(schema.name, in: schema.instance, fileBytes: fileBytes) { return (table, false) }
       // The first table of an instance creates that instance, which the right to create databases allows.
       let instance = SecuredObject(.wide, database: schema.instance)
-      if try !AccessGate.permits(.create, to: schema.secured), try AccessGate.permits(.create, to: instance),
-        try home.disk.paths(in: self.directory(schema.instance), of: .directory).isEmpty
-      {
-        try AccessGate.noteCreation(of: instance)
+      if try home.disk.paths(in: self.directory(schema.instance), of: .directory).isEmpty {
+        if try AccessGate.permits(.create, to: instance) {
+          try AccessGate.noteCreation(of: instance)
+        } else if try AccessGate.permits(.create, to: schema.secured) {
+          // The owner of an earlier instance of this name must not get the new one.
+          try AccessGate.noteRemoval(of: instance)
+        }
       }
       try AccessGate.require(.create, to: schema.secured)
       let directory = self.directory(schema.instance, schema.name)
