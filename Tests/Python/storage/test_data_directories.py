@@ -203,3 +203,13 @@ def test_the_stored_record_of_an_outside_folder_is_read(tmp_path):
 def test_a_database_with_another_scheme_names_the_option():
     run("-c", PARTITIONED)
     assert "--home :memory:" in run("-c", 'db = database("dfs://hr", HASH, [INT, 2])', status=1)
+
+
+def test_a_run_without_the_configuration_leaves_the_outside_tables_in_backups(tmp_path):
+    (tmp_path / "weir.cfg").write_text(f"persistenceDir={tmp_path}/outside")
+    other = PERSISTED.replace("ticks", "other")
+    fill = "go; insert into ticks values (1); insert into other values (2)"
+    run("--home", "home", "--config", "weir.cfg", "-c", PERSISTED + other + fill)
+    run("--home", "home", "-c", PERSISTED + "insert into ticks values (3)")
+    run("backup", "copy", "--home", "home")
+    assert run("--home", "copy", "-c", PERSISTED + other + "go; join(ticks.v, other.v)") == "[3,2]"

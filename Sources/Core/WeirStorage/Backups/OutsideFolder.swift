@@ -8,32 +8,38 @@ package enum OutsideFolder: String, CaseIterable, Sendable {
 
   var recordName: String { "." + rawValue }
 
-  /// The format mark, which the path follows.
+  /// The format mark. A byte tells whether the last writer has used the inner folder instead, and the path follows.
   private static let mark: [UInt8] = Array("weirdir1\n".utf8)
 
-  /// Records the location of the folder, or removes the record if the folder lies inside the data directory.
+  /// Records the location of the folder, or notes that the inner folder is in use. The outside one still has its data
+  /// then, so its path stays.
   package func record(_ location: String, in home: String, on disk: any Disk) throws(HostError) {
-    let (path, bytes) = (FilePath.join(home, recordName), Self.mark + LocalDisk.absolute(location).utf8)
-    guard !LocalDisk.isPath(location, within: home) else { return try disk.removeTree(path) }
-    if try disk.exists(path), try disk.contents(of: path) == bytes { return }
+    let path: String = FilePath.join(home, recordName)
+    let present: [UInt8] = try disk.exists(path) ? disk.contents(of: path) : []
+    var bytes: [UInt8] = Self.mark + [0] + LocalDisk.absolute(location).utf8
+    if LocalDisk.isPath(location, within: home) {
+      guard present.starts(with: Self.mark) else { return }
+      bytes = Self.mark + [1] + present.dropFirst(Self.mark.count + 1)
+    }
+    guard bytes != present else { return }
     try disk.makeDurableDirectories(home)
     try disk.replace(path, with: bytes)
   }
 
   /// - Returns: nil if the folder is not outside.
   /// - Throws: `.io` if it is missing, so that no backup replaces its last copy by nothing.
-  fileprivate func location(for home: String, on disk: any Disk) throws -> String? {
+  fileprivate func location(for home: String, on disk: any Disk) throws -> (path: String, isInUse: Bool)? {
     let path: String = FilePath.join(home, recordName)
     guard try disk.exists(path) else { return nil }
     let bytes: [UInt8] = try disk.contents(of: path)
     guard bytes.starts(with: Self.mark) else {
       throw KernelError(.io, "'\(path)' is damaged, or was written by a newer Weir")
     }
-    let location: String = String(decoding: bytes.dropFirst(Self.mark.count), as: UTF8.self)
+    let location: String = String(decoding: bytes.dropFirst(Self.mark.count + 1), as: UTF8.self)
     guard try disk.exists(location) else {
       throw KernelError(.io, "the folder '\(location)' is missing (to accept the loss, remove '\(path)')")
     }
-    return location
+    return (location, bytes.dropFirst(Self.mark.count).first == 0)
   }
 
   /// Whether an entry is a stream table, or an offset. Both kinds may share a folder, also with other files.
@@ -43,7 +49,8 @@ package enum OutsideFolder: String, CaseIterable, Sendable {
   }
 }
 
-/// The files of a data directory, with those of its outside folders. An outside entry hides an inner one of its name.
+/// The files of a data directory, with those of its outside folders. Of two entries with one name, that
+/// of the folder in use counts.
 struct HomeTree: FileTree {
   let base: any FileTree
   let disk: any Disk
@@ -52,10 +59,11 @@ struct HomeTree: FileTree {
     var outside: [(folder: String, location: String)] = []
     var entries: Set<String> = []
     for folder in OutsideFolder.allCases {
-      guard let location = try folder.location(for: root, on: disk) else { continue }
+      guard let (location, isInUse) = try folder.location(for: root, on: disk) else { continue }
       outside.append((folder.rawValue, location))
       for name in try disk.list(location) where try folder.owns(FilePath.join(location, name), on: disk) {
-        entries.insert(FilePath.join(folder.rawValue, name))
+        let entry: String = FilePath.join(folder.rawValue, name)
+        if try isInUse || !disk.exists(FilePath.join(root, entry)) { entries.insert(entry) }
       }
     }
     var visited: Set<String> = []
