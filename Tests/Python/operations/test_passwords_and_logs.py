@@ -52,6 +52,9 @@ def forged(log):
         "alter user nobody PASS '%s'",
         "create user ann pass Pw%s",
         "create user pass '%s'",
+        "/* ann's */ create user zed pass '%s' unknown",
+        "/* ann's */ login('ann', '%s', 1, 2)",
+        "each(createUser, `ann`bob, `Pw%s`Pw1`Pw2)",
         "create user ann identified by '%s'",
     ],
 )

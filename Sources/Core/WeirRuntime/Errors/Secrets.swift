@@ -19,7 +19,8 @@ package enum Secrets {
   /// The numbers in their calls are hidden too, because a password of digits may lack its quotes.
   private static let accountFunctions = names("login", "createUser", "changePwd", "resetPwd")
   /// The functions that take another function, or its name, before the arguments for it.
-  private static let callers = names("call", "remoteRun", "remoteRunWithCompression", "rpc", "submitJob")
+  private static let callers = names(
+    "call", "each", "peach", "loop", "ploop", "funcByName", "remoteRun", "remoteRunWithCompression", "rpc", "submitJob")
 
   private static func names(_ names: String...) -> Set<[UInt8]> { Set(names.map { Array($0.utf8) }) }
 
@@ -148,10 +149,11 @@ package enum Secrets {
     var quote: UInt8?
     while index < bytes.count {
       let (byte, token) = (bytes[index], bytes[index...].prefix(while: isWordByte))
+      let opens: Bool = "\"'".utf8.contains(byte) && !isApostrophe(at: index, bytes)
       index = max(token.endIndex, index + (byte == UInt8(ascii: "\\") ? 2 : 1))
       if byte == quote || byte == UInt8(ascii: "\n") {
         quote = nil
-      } else if quote == nil, "\"'".utf8.contains(byte) {
+      } else if quote == nil, opens {
         quote = byte
       }
       if byte == UInt8(ascii: ";") { isOnUser = false }
@@ -195,7 +197,7 @@ package enum Secrets {
     let known: Declared = declared.withLock { $0 }
     while index < bytes.count {
       let byte = bytes[index]
-      let isQuoted = "\"'`".utf8.contains(byte)
+      let isQuoted = "\"'`".utf8.contains(byte) && (depth > 0 || !isApostrophe(at: index, bytes))
       let token = isQuoted ? content(ofStringAt: index, bytes) : bytes[index...].prefix(while: isWordByte)
       let next = isQuoted ? token.endIndex + (byte == UInt8(ascii: "`") ? 0 : 1) : max(token.endIndex, index + 1)
       // A string may be a script for `runScript`.
@@ -244,6 +246,11 @@ package enum Secrets {
       defer { isEscaped = !isEscaped && byte == UInt8(ascii: "\\") }
       return byte != UInt8(ascii: "\n") && (isEscaped || byte != bytes[start])
     }
+  }
+
+  /// Whether a quote lies inside a word, as in a comment.
+  private static func isApostrophe(at index: Int, _ bytes: [UInt8]) -> Bool {
+    bytes[index] == UInt8(ascii: "'") && index > 0 && isWordByte(bytes[index - 1])
   }
 
   private static func isWordByte(_ byte: UInt8) -> Bool {
