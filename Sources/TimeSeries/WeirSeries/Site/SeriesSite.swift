@@ -222,7 +222,7 @@ package final class SeriesSite: @unchecked Sendable {
   func isKnown(_ name: String, isModule: () -> Bool = { false }) -> Bool {
     lock.withLock {
       // The statement that names the database tells what is wrong.
-      do { if depth == 0 { try readNames(isModule: isModule) } } catch { return true }
+      do { if depth == 0 { try readNames(isModule: isModule) } } catch { return !isModule() }
       return isListed(name)
     }
   }
