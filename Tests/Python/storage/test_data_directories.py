@@ -213,3 +213,12 @@ def test_a_run_without_the_configuration_leaves_the_outside_tables_in_backups(tm
     run("--home", "home", "-c", PERSISTED + "insert into ticks values (3)")
     run("backup", "copy", "--home", "home")
     assert run("--home", "copy", "-c", PERSISTED + other + "go; join(ticks.v, other.v)") == "[3,2]"
+
+
+def test_a_run_in_memory_leaves_nothing_when_its_reader_goes(tmp_path):
+    command = [BINARY, "--home", ":memory:", "-c", PARTITIONED + "for (i in 0:1000000) print(i)"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+        process.stdout.readline()
+        assert list((tmp_path / "tmp").iterdir())
+        process.stdout.close()
+    assert not list((tmp_path / "tmp").iterdir())

@@ -72,6 +72,7 @@ package struct CommandLineTool: Sendable {
   /// - Returns: the end, where the configuration cannot be read.
   mutating func readConfiguration() -> ExitCode? {
     (site.home, site.isReadOnly) = (settings.home ?? HomeDirectory.path, settings.isReadOnly)
+    if site.isInMemory { BrokenPipe.ignoreForSockets() }
     site.notify = { [notices] in notices.show($0) }
     if let zone = SystemProcess.environment("TZ"), TimeZone.described(by: zone, on: LocalDisk()) == nil {
       streams.report("weir: TZ=\(zone) is not a time zone that this machine knows, so local time is UTC")

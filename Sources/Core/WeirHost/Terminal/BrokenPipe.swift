@@ -1,7 +1,8 @@
 import CLibrary
 import Synchronization
 
-/// Keeps `weir script.dos | head` ending with its reader in a process that has sockets, and so must ignore `SIGPIPE`.
+/// Keeps `weir script.dos | head` ending with its reader in a process that must ignore `SIGPIPE`, because it has
+/// sockets or a temporary directory to remove.
 package enum BrokenPipe {
   private static let endsProcess = Atomic(false)
 
@@ -13,6 +14,7 @@ package enum BrokenPipe {
   /// Called after a write to `descriptor` has failed with `EPIPE`.
   static func handle(at descriptor: Int32) {
     guard descriptor <= STDERR_FILENO, endsProcess.load(ordering: .relaxed) else { return }
+    ScratchDirectory.removeAll()
     signal(SIGPIPE, SIG_DFL)
     kill(getpid(), SIGPIPE)
   }
