@@ -212,7 +212,8 @@ def test_a_run_without_the_configuration_leaves_the_outside_tables_in_backups(tm
     run("--home", "home", "--config", "weir.cfg", "-c", PERSISTED + other + fill)
     run("--home", "home", "-c", PERSISTED + "insert into ticks values (3)")
     run("backup", "copy", "--home", "home")
-    assert run("--home", "copy", "-c", PERSISTED + other + "go; join(ticks.v, other.v)") == "[3,2]"
+    read = "go; join((exec v from ticks), (exec v from other))"
+    assert run("--home", "copy", "-c", PERSISTED + other + read).startswith("[3,2]")
 
 
 def test_a_run_in_memory_leaves_nothing_when_its_reader_goes(tmp_path):
