@@ -71,7 +71,7 @@ package enum SavedValue {
   // MARK: Writing
 
   private static func add(_ value: borrowing Cell, to encoder: inout ByteEncoder) throws {
-    try ValueWalk.check()
+    if !value.isScalar { try ValueWalk.check() }
     switch value.heapKind {
     case nil, .string, .wide:
       guard !value.isVoid, !value.isMissing else { return encoder.add(Form.null.rawValue) }

@@ -114,7 +114,8 @@ package struct WireEncoder {
   }
 
   mutating func add(_ value: borrowing Cell) throws {
-    try ValueWalk.check()
+    // `check` has walked the value. A shortage of memory must not break an answer that has begun.
+    try NestingLimit.checkStack()
     switch value.heapKind {
     case nil, .string, .wide: try addScalar(value)
     case .vector: try add(value.unsafeObject(as: Vector.self))
