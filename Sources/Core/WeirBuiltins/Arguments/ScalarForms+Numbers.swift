@@ -84,6 +84,7 @@ extension ScalarForms {
     let argument: RawCell = call.words(0)
     guard argument.isFloating || argument.tag == Cell.intTag || argument.tag == Cell.longTag else { return nil }
     guard !argument.isNullScalar else { return argument }
+    if argument.tag == Cell.floatTag { return .float(rounding: 0 - Double(bitPattern: argument.bits)) }
     let bits: UInt64 = argument.isFloating ? (0 - Double(bitPattern: argument.bits)).bitPattern : 0 &- argument.bits
     return RawCell(tag: argument.tag, bits: bits)
   }

@@ -85,7 +85,7 @@ extension Int64 {
 extension RawCell {
   /// The nearest FLOAT; null for null.
   @inline(__always)
-  static func float(rounding value: Double) -> RawCell {
+  package static func float(rounding value: Double) -> RawCell {
     let single: Float = Float(value)
     let isNull: Bool = value == -.greatestFiniteMagnitude || single == -.greatestFiniteMagnitude
     return RawCell(tag: Cell.floatTag, bits: (isNull ? -.greatestFiniteMagnitude : Double(single)).bitPattern)

@@ -198,7 +198,7 @@ enum NegateOperation {
   static func apply(_ value: RawCell, negatesZero: Bool) -> RawCell {
     guard value.isFloating else { return ScalarDispatch<SubtractOperation>.apply(.int(0), value) }
     let result: RawCell = negatesZero ? double(value.double) : SubtractOperation.doubles(0, value.double)
-    return RawCell(tag: value.tag, bits: result.bits)
+    return value.tag == Cell.floatTag ? .float(rounding: result.double) : result
   }
 }
 
