@@ -40,14 +40,14 @@ extension Parser {
   }
 
   private func startsNotOperand() -> Bool {
-    guard isExactWord(current), !isAdjacentCall(1) || mode.isQuery || negatesTest() else { return false }
+    guard isExactWord(current), !isAdjacentCall(1) || mode.isQuery || negatedTest() != nil else { return false }
     let isSigned = [.subtract, .add].contains(peek(1).kind) && !endsLine(peek(1))
     return (startsOperand(1) || isSigned || isNegatedPredicate() && isAdjacentCall(2)) && peek(1).kind != .colon
   }
 
-  /// Whether the operand of the `not` here is the left side of `in`, `like` or `between`.
-  private func negatesTest() -> Bool {
-    guard !options.legacy.bindsNotBeforeTests else { return false }
+  /// The level of the `in`, `like`, `between` or `is null` whose left side is the operand of the `not` here.
+  private func negatedTest() -> OperatorLevel? {
+    guard !options.legacy.bindsNotBeforeTests else { return nil }
     var depth = 0
     for distance in 1..<min(4_000, tokens.count - index) {
       let token = peek(distance)
@@ -55,17 +55,19 @@ extension Parser {
       case .leftParenthesis, .leftBracket, .leftBrace: depth += 1
       case .rightParenthesis, .rightBracket, .rightBrace: depth -= 1
       case _ where depth > 0: continue
-      case .comma, .question, .assign, .arrow: return false
-      case .identifier where [.and, .or].contains(token.keyword): return false
+      case .comma, .question, .assign, .arrow: return nil
+      case .identifier where [.and, .or].contains(token.keyword): return nil
       case .identifier where [.in, .like, .between].contains(token.keyword):
-        if distance > 1, peek(distance - 1).kind != .dot { return !endsLine(token) }
+        if distance > 1, peek(distance - 1).kind != .dot { return endsLine(token) ? nil : .multiplicative }
+      case .identifier where token.keyword == .is && (isNext(.null, distance + 1) || isNext(.not, distance + 1)):
+        return .comparison
       case .subtract where distance == 1: continue
-      default: if let operation = BinaryOperator(token.kind), operation.level < .multiplicative { return false }
+      default: if let operation = BinaryOperator(token.kind), operation.level < .multiplicative { return nil }
       }
       // A new line outside of brackets ends the statement, also if it begins with a bracket.
-      if depth < 0 || depth == 0 && endsLine(peek(distance + 1)) { return false }
+      if depth < 0 || depth == 0 && endsLine(peek(distance + 1)) { return nil }
     }
-    return false
+    return nil
   }
 
   /// `in(x, y)`, where the word is no operator.
@@ -75,10 +77,10 @@ extension Parser {
     peek(distance).kind == .leftParenthesis && isAdjacent(peek(distance))
   }
 
-  /// `not x`: as tight as `!`, but looser than `in`, `like` and `between`. Inside a query it is also looser than
-  /// comparisons, as in standard SQL.
+  /// `not x`: as tight as `!`, but looser than `in`, `like`, `between` and `is null`. Inside a query it is also looser
+  /// than comparisons, as in standard SQL.
   private mutating func parseNot() throws(SyntaxError) -> Expression {
-    let level: OperatorLevel = mode.isQuery ? .comparison : negatesTest() ? .multiplicative : .unary
+    let level: OperatorLevel = mode.isQuery ? .comparison : negatedTest() ?? .unary
     let token = advance()
     let operand = try parseNested(level)
     return Expression(.unary(.not, operand), span: span(token).through(operand.span))
