@@ -164,7 +164,8 @@ var targets: [Target] = [
   module(
     "WeirGraphs", in: "Streaming", hot + compact,
     imports: [
-      "WeirStreams", "WeirAdmin", "WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+      "WeirStreams", "WeirAdmin", "WeirRunning", "WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables",
+      "WeirHost",
     ]),
   module("WeirRaft", in: "Streaming", hot, imports: ["WeirLog", "WeirHost"]),
   module(
@@ -294,6 +295,7 @@ var targets: [Target] = [
     "WeirGeneratedTests",
     imports: [
       "WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirScience", "WeirQueries", "WeirRuntime", "WeirHost",
+      "WeirRunning",
     ]),
   tests(
     "WeirDocsTests",

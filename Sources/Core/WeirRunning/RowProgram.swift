@@ -22,6 +22,8 @@ package final class RowProgram {
     case columns
     /// Only in a batch, because it calls a script.
     case batch
+    /// As `batch`, but it gets each row of a batch alone, because the script might mix them.
+    case eachRow
   }
 
   final class Step {
@@ -100,7 +102,7 @@ package final class RowProgram {
   func emptySlots(after columns: [Vector]) -> ArgumentList {
     let slots = ArgumentList(capacity: slotCount)
     for column in columns { slots.push(.vector(column)) }
-    for _ in columnCount..<slotCount { slots.push(.missing) }
+    for _ in columns.count..<slotCount { slots.push(.missing) }
     return slots
   }
 
@@ -160,6 +162,8 @@ package final class RowProgram {
 
   func run(_ step: Step, _ slots: ArgumentList, _ rows: BatchGroups, _ frame: Frame) throws {
     switch step.operation {
+    case .value(_, let operands) where step.form == .eachRow && rows.rowCount > 1:
+      try run(step, onEachOf: rows.rowCount, operands, slots, frame)
     case .value(let node, _):
       let value = try frame.evaluate(node, over: slots.base)
       guard step.slots.count > 1 else { return slots.base[step.slots.lowerBound] = value }
@@ -172,6 +176,28 @@ package final class RowProgram {
       slots.base[step.slots.lowerBound] = .vector(
         ArrayVector(offsets: (0...rows.rowCount).map { $0 * list.count }, values: try list.gather(places)))
     case .running(let function, let arguments): try run(step, function, arguments, slots, rows)
+    }
+  }
+
+  private func run(
+    _ step: Step, onEachOf rowCount: Int, _ operands: [Int], _ slots: ArgumentList, _ frame: Frame
+  ) throws {
+    let (single, group) = (emptySlots(after: []), BatchGroups(rowCount: 1))
+    var results: [[Vector]] = step.slots.map { _ in [] }
+    for row in 0..<rowCount {
+      try Interruption.check(atRow: row)
+      for slot in operands {
+        single.base[slot] = slots.base[slot].vector.map { .vector($0.slice(row, 1)) } ?? slots.base[slot].copy()
+      }
+      try run(step, single, group, frame)
+      for (index, slot) in step.slots.enumerated() {
+        let value = try RowProgram.column(slot, single, rowCount: 1)
+        guard value.count == 1 else { throw ScriptError(.shape, "one value is expected for each row", at: step.span) }
+        results[index].append(value)
+      }
+    }
+    for (slot, parts) in zip(step.slots, results) {
+      slots.base[slot] = .vector(try parts[0].storage.isNested ? Vector.concatenated(parts) : Vector.joined(parts))
     }
   }
 

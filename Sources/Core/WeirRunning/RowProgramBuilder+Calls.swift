@@ -71,7 +71,10 @@ extension RowProgramBuilder {
     var target = try plain(target, names)
     if try constant(target) == nil { target = try computed(target) }
     guard let values = severalValues(target), values.count > 1 else {
-      if try constant(target) != nil, indices.count == 1, let index = indices[0] {
+      if let container = try constant(target), indices.count == 1, let index = indices[0] {
+        if container.function != nil {
+          return try plain(Expression(.call(target, [Argument(value: index)]), span: expression.span), names)
+        }
         return Expression(.index(target, [try plain(index, names)]), span: expression.span)
       }
       if isList(target), indices.count == 1, let index = indices[0], try constant(try plain(index, names)) != nil {
@@ -332,21 +335,37 @@ extension RowProgramBuilder {
       at: span)
   }
 
-  /// A function without `@state` is called once per batch, so it must not apply functions of several rows to columns.
+  /// A function without `@state` gets a whole batch only if it is known to take the rows one by one. Otherwise it gets
+  /// single rows, so that no key sees the values of another.
   /// - Parameter arguments: in the order of the parameters.
+  /// - Throws: `.unsupported` for a function that is meant to see several rows.
   private func requireStateless(
     _ function: ScriptFunction, _ arguments: [Expression?], _ names: ProgramNames, at span: SourceSpan
   ) throws {
-    let lowerer = binder().lowerer
-    let check = StatelessCheck { lowerer.function(named: $0) }
-    let hasRows = arguments.map { argument in argument.map { mayReadColumns($0, names) } ?? false }
-    guard let finding = try check.finding(in: function, rowArguments: hasRows) else { return }
-    switch finding {
+    if function.isAggregate { throw noAggregate(function, at: span) }
+    let survey = CodeSurvey(in: session, indirect: [.rows, .rearranged])
+    let traits = arguments.map { argument -> CodeSurvey.Traits in
+      guard let argument else { return .computed }
+      let value = argument.plainName.flatMap { names.locals?[$0] } ?? argument
+      if mayReadColumns(argument, names) { return isList(value) ? .lists : .rows }
+      if let passed = value.embeddedFunction ?? value.plainName.flatMap(session.function(named:)) {
+        survey.mention(passed)
+      }
+      return .computed
+    }
+    survey.call(function, with: traits)
+    if !survey.isRowwise || survey.computesNames { singleRowCalls.insert(span) }
+    switch StoredDefinition.isStarting ? nil : survey.combination {
+    case nil: break
     case .aggregate(let called): throw noAggregate(called, at: span)
-    case .severalRows(let caller, let name):
+    case .builtin(let name, let inner):
+      let caller = inner.isEmpty ? function.name : inner
+      let own = Name(qualified: caller).text
+      let isRunning = session.catalog.function(name)?.declaration.running != nil
       throw ScriptError(
         .unsupported,
-        "\(caller) calls `\(name)`, which needs more than one row: write `@state` before `def \(caller)`", at: span)
+        "\(caller) calls `\(name)`, which needs more than one row: write `@state` before `def \(own)`"
+          + (isRunning ? "" : ", and use a moving or cumulative function"), at: span)
     }
   }
 

@@ -36,6 +36,8 @@ package final class RowProgramBuilder {
   private var sources: [Set<String>]
   private var resultSamples: [Vector] = []
   private var layout = StateLayout()
+  /// The locations of the calls that must get one row at a time.
+  var singleRowCalls: Set<SourceSpan> = []
   /// See `Expression.spanOfProduct`.
   private var product: SourceSpan?
 
@@ -246,7 +248,8 @@ package final class RowProgramBuilder {
   }
 
   private func form(of operation: RowProgram.Operation, _ code: Expression, _ binder: QueryBinder) -> RowProgram.Form {
-    guard case .value = operation else { return .columns }
+    guard case .value(_, let operands) = operation else { return .columns }
+    if !operands.isEmpty, code.hasPart(where: { singleRowCalls.contains($0.span) }) { return .eachRow }
     if code.takesScalars({ session.function(named: $0) }) { return .scalars }
     return ExpressionProperties(code, binder).hasOpenType ? .batch : .columns
   }

@@ -58,7 +58,8 @@ package final class ScalarProgram {
     let elements = try samples.map { try $0.nulls(1) }
     var steps: [Step] = []
     for step in program.steps {
-      guard !step.slots.contains(where: { samples[$0].type.isDecimal }), step.form != .batch else { return nil }
+      guard !step.slots.contains(where: { samples[$0].type.isDecimal }), step.form != .batch, step.form != .eachRow
+      else { return nil }
       switch step.operation {
       case .value(let node, _) where step.form == .scalars && step.slots.count == 1:
         steps.append(Step(step, node: node))

@@ -4,7 +4,7 @@ import WeirTables
 // Matrices, and what changes their shape.
 extension StandardCatalog {
   static let constructionOfMatrices: [Builtin] = [
-    Builtin("matrix(args...)", body: matrix),
+    Builtin("matrix(args...)", body: matrix).onRows(.copying),
     Builtin("reshape(obj, [dim])") { call in
       if call.has(1), !call[1].isVoid {
         guard let shape = call[1].pair else { throw call.expected(1, "a pair of rows and columns") }
@@ -45,7 +45,7 @@ extension StandardCatalog {
       if let target = call[0].rowTarget { return .vector(try StringVector(try target.columnShape().names)) }
       guard let matrix = call[0].matrix else { throw call.expected(0, "a table or matrix") }
       return matrix.columnLabels.map { .vector($0.sharingHeader()) } ?? .void
-    },
+    }.onRows(.describing),
     Builtin("rowNames(X)") { call in
       guard let matrix = call[0].matrix else { throw call.expected(0, "a matrix") }
       return matrix.rowLabels.map { .vector($0.sharingHeader()) } ?? .void

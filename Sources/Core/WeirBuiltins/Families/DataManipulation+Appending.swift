@@ -6,7 +6,8 @@ import WeirTables
 // Concatenation, and changes of variables in place.
 extension StandardCatalog {
   static let appending: [Builtin] = [
-    Builtin("append!(mutable obj, newData)", aliases: ["push!"]) { call in try Mutation.append(call) }.takingParts(1),
+    Builtin("append!(mutable obj, newData)", aliases: ["push!"]) { call in try Mutation.append(call) }
+      .onRows(.moving).takingParts(1),
     Builtin("appendTuple!(mutable X, Y, [wholistic=false])") { call in
       let isWhole = try call.bool(2, default: false)
       if let lists = call[0].vector as? ArrayVector {

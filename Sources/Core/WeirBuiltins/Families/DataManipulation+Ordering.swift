@@ -8,13 +8,13 @@ extension StandardCatalog {
   static let ordering: [Builtin] = [
     Builtin("sort(X, [ascending=true])") { call in
       try Ordering.sorted(call)
-    },
+    }.onRows(.sorting),
     Builtin("sort!(mutable X, [ascending=true])") { call in
       try NullFilling.inPlace(call) { try Ordering.sorted($0) }
-    },
+    }.onRows(.sorting),
     Builtin("isort(X, [ascending=true])") { call in
       .vector(try SortKernel.orderVector(keys: try Ordering.keys(call, 0, 1), threads: call.session.host.threads))
-    }.using(by: .measuring),
+    }.onRows(.sorting).using(by: .measuring),
     Builtin("isort!(X, [ascending=true], mutable indices)") { call in
       let order = try Ordering.order(call, 0, 1)
       let indices = try call.vector(2)
@@ -23,7 +23,7 @@ extension StandardCatalog {
       }
       try indices.keep(order)
       return call[2].copy()
-    },
+    }.onRows(.sorting),
     Builtin("isortTop(X, top, [ascending=true])") { call in
       let order = try Ordering.order(call, 0, 2)
       let top = try call.int(1)
@@ -51,14 +51,14 @@ extension StandardCatalog {
         throw call.invalid(4, "must not be 'first' where a precision is given")
       }
       return try Ordering.ranked(call) { try ranking.ranks($0, threads: $1) }
-    }.using(by: .measuring),
+    }.onRows(.combining).using(by: .measuring),
     Builtin("denseRank(X, [ascending=true], [ignoreNA=true], [percent=false])", isConcurrent: true) { call in
       var ranking = Ranking()
       ranking.isAscending = try call.bool(1, default: true)
       ranking.ignoresNull = try call.bool(2, default: true)
       ranking.isPercent = try call.bool(3, default: false)
       return try Ordering.ranked(call) { try ranking.denseRanks($0, threads: $1) }
-    }.using(by: .measuring),
+    }.onRows(.combining).using(by: .measuring),
     Builtin("sortBy!(mutable table, sortColumns, [sortDirections=true])") { call in
       if let table = call[0].partitionedTable {
         try table.updateTogether(Array(table.parts.indices), .sort) { snapshot, _ in try Ordering.sort(&snapshot, call)
@@ -68,13 +68,13 @@ extension StandardCatalog {
         try call.table(0).update(.sort) { try Ordering.sort(&$0, call) }
       }
       return call[0].copy()
-    },
+    }.onRows(.sorting),
     Builtin("distinct(X)") { call in
       let values = try call[0].matrix?.values ?? (call[0].vector as? ArrayVector)?.values ?? call.vectorOrScalar(0)
       guard values.storage != .any else { throw call.expected(0, "a vector of one type") }
       let threads = call.session.host.threads
       return .vector(try values.gather(try RowGrouping.make(keys: [values], threads: threads).firstRows, threads))
-    }.listingGroups { ArrayVector(offsets: $1, values: $0) },
+    }.onRows(.combining).listingGroups { ArrayVector(offsets: $1, values: $0) },
   ]
 }
 

@@ -6,7 +6,7 @@ import WeirTables
 extension StandardCatalog {
   static let splitting: [Builtin] = [
     Builtin("cut(X, positions|size)") { call in try Pieces.cut(call) },
-    Builtin("flatten(X)") { call in try Flattening.flattened(call[0]) },
+    Builtin("flatten(X)") { call in try Flattening.flattened(call[0]) }.onRows(.moving),
     Builtin("ungroup(X)") { call in .table(Table(try Flattening.ungrouped(try call.table(0).snapshot))) },
     Builtin("segment(X, [segmentOffset=true])", axis: .vector) { call in
       .vector(try Splitting.runs(try call.vectorOrScalar(0), asOffsets: try call.bool(1, default: true)))

@@ -14,13 +14,14 @@ extension StandardCatalog {
       for place in 0..<count { values.pointer(Double.self)[place * count + place] = 1 }
       return .matrix(try MatrixObject(values: values, rows: count, columns: count))
     },
-    Builtin("dropna(X, [byRow=true], [thresh])") { call in try Layout.dropNulls(call) },
+    Builtin("dropna(X, [byRow=true], [thresh])") { call in try Layout.dropNulls(call) }.onRows(.moving),
     Builtin("ifirstNot(X)", isAggregate: true) { call in try Layout.placeNotNull(call, last: false) }
       .merging(by: .position("firstNot")),
     Builtin("ilastNot(X)", isAggregate: true) { call in try Layout.placeNotNull(call, last: true) }
       .merging(by: .position("lastNot")),
     Builtin("cutPoints(X, binNum, [freq])") { call in .vector(try Layout.cutPoints(call)) },
     Builtin("unionAll(tableA|tables, [tableB|partition], [byColName=false])") { call in try Layout.unionAll(call) }
+      .onRows(.joining)
       .with(.volatile),
     Builtin("panel(row, col, metrics, [rowLabel], [colLabel], [parallel=false])") { call in try Layout.panel(call) },
     Builtin("merge(left, right, [how='inner'])") { call in

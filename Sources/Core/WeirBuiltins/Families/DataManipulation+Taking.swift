@@ -29,7 +29,7 @@ extension StandardCatalog {
       if let matrix = call[0].matrix { return .matrix(try Selecting.reversed(matrix)) }
       try Selecting.requireRows(call, 0)
       return try RowSelection.rows(call[0], Array((0..<RowSelection.count(call[0])).reversed()))
-    },
+    }.onRows(.sorting),
     Builtin("til(n)") { call in
       let count = try call.int(0)
       guard call[0].elementType.category == .integral else { throw call.expected(0, "an integer") }
@@ -38,8 +38,8 @@ extension StandardCatalog {
       let output = longs.pointer(Int64.self)
       try Interruption.inChunks(count) { start, end in for row in start..<end { output[row] = Int64(row) } }
       return .vector(try longs.cast(to: call[0].elementType))
-    },
-    Builtin("shuffle(X)") { call in try Selecting.shuffled(call) }.with(.volatile),
+    }.onRows(.numbering),
+    Builtin("shuffle(X)") { call in try Selecting.shuffled(call) }.reading(.randomNumbers).with(.volatile),
     Builtin("shuffle!(mutable X)") { call in
       let shuffled = try Selecting.shuffled(call)
       if let vector = call[0].vector, let source = shuffled.vector {
@@ -48,7 +48,7 @@ extension StandardCatalog {
         call.arguments[0] = shuffled
       }
       return call[0].copy()
-    },
+    }.reading(.randomNumbers),
   ]
 }
 

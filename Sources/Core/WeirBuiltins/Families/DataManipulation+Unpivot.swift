@@ -5,7 +5,7 @@ import WeirTables
 // Columns to rows, and the numbers of rows.
 extension StandardCatalog {
   static let unpivoting: [Builtin] = [
-    Builtin("unpivot(obj, [keyColNames], valueColNames, [func])", body: unpivot).calling,
+    Builtin("unpivot(obj, [keyColNames], valueColNames, [func])", body: unpivot).onRows(.sorting).calling,
     Builtin("rowNo(X)") { call in
       let count = try call.vectorOrScalar(0).count
       let numbers = try FixedVector(.int, count: count)
@@ -14,7 +14,7 @@ extension StandardCatalog {
         for row in start..<end { target[row] = Int32(truncatingIfNeeded: row) }
       }
       return .vector(numbers)
-    }.takingPivot,
+    }.onRows(.combining).takingPivot,
     Builtin(
       alongRows: "sumbars(X, Y)", axis: .vector,
       running: RunningForm(columns: 0..<1) { call in

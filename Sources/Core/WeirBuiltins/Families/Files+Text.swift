@@ -15,7 +15,7 @@ extension StandardCatalog {
       try naming(call.name) {
         .table(try TextArguments.table(call, .loadText))
       }
-    },
+    }.reading(.storedData),
     Builtin("extractTextSchema(filename, [delimiter], [skipRows=0], [sheet], [nullValues], [trim=false])") { call in
       try naming(call.name) {
         let (names, types) = try TextArguments.schema(call, .extractTextSchema)

@@ -8,22 +8,22 @@ extension StandardCatalog {
   private static let formsOfTypes: [Builtin] = [
     Builtin("typestr(X)") { call in
       .string(TypeDescription.typestr(call[0]))
-    },
+    }.onRows(.describing),
     Builtin("type(X)") { call in
       let isArray = call[0].vector?.storage == .array
       return .int(Int(call[0].elementType.rawValue) + (isArray ? TypeDesignator.arrayBit : 0))
-    },
+    }.onRows(.describing),
     Builtin("form(X)") { call in
       .int(
         call[0].described?.formNumber ?? (call[0].segmentedTable == nil ? call[0].form : Form.table).rawValue)
-    },
+    }.onRows(.describing),
     Builtin("category(X)") { call in .int(TypeDescription.category(call[0].elementType)) },
   ]
 
   private static let formsOfSizes: [Builtin] = [
     Builtin("size(X)", merge: .size, scalar: { ScalarForms.size($0) }) { call in
       .int(try Shape.size(call[0]))
-    },
+    }.onRows(.counting),
     Builtin("shape(X)")
     { call in
       let sizes = try FixedVector(.int, count: 2)
@@ -34,7 +34,7 @@ extension StandardCatalog {
     },
     Builtin("rows(X)") { call in
       .int(try Shape.of(call[0]).rows)
-    },
+    }.onRows(.counting),
     Builtin("cols(X)", aliases: ["columns"]) { call in
       .int(try Shape.of(call[0]).columns)
     },

@@ -23,7 +23,7 @@ extension StandardCatalog {
       return .vector(result)
     },
     Builtin("row(obj, index)") { call in try Subscript.row(call[0], call[1]) },
-    Builtin("col(obj, index)", aliases: ["column"]) { call in try Subscript.column(call[0], call[1]) },
+    Builtin("col(obj, index)", aliases: ["column"]) { call in try Subscript.column(call[0], call[1]) }.onRows(.moving),
     Builtin("cell(obj, row, col)") { call in
       guard call[1].isScalar, call[2].isScalar else { throw call.expected(call[1].isScalar ? 2 : 1, "an integer") }
       return try Indexing.read(call[0], call[1], call[2])

@@ -19,16 +19,16 @@ extension StandardCatalog {
       try call.requireArguments(2)
       return try HigherOrder.each(
         try call.function(0), call.arguments + 1, count: call.count - 1, call.session, .defaultRule, isParallel: true)
-    },
+    }.onRows(.moving),
     Builtin("loop(func, args...)") { call in
       try call.requireArguments(2)
       return try HigherOrder.each(try call.function(0), call.arguments + 1, count: call.count - 1, call.session, .tuple)
-    },
+    }.onRows(.moving),
     Builtin("ploop(func, args...)") { call in
       try call.requireArguments(2)
       return try HigherOrder.each(
         try call.function(0), call.arguments + 1, count: call.count - 1, call.session, .tuple, isParallel: true)
-    },
+    }.onRows(.moving),
     Builtin(
       "eachLeft(func, X, Y, [assembleRule], [consistent])"
     ) { call in try HigherOrder.eachLeft(try call.function(0), call[1], call[2], call.session, try call.assemblyRule(3))
@@ -77,7 +77,7 @@ extension StandardCatalog {
       try HigherOrder.groupby(
         try call.function(0), call[1], call[2], call.session, keyName: call.argumentName(2),
         argumentName: call.argumentName(1))
-    },
+    }.onRows(.combining),
     Builtin(
       "contextby(func, funcArgs, groupingCol, [sortingCol], [semanticFilter=1], [containArgsOfHighOrderFunc=false])"
     ) { call in
@@ -85,25 +85,25 @@ extension StandardCatalog {
         try call.function(0), call[1], call[2], sortingColumn: call.argumentOrMissing(3),
         columns: try call.int(4, default: 1),
         takesNested: try call.bool(5, default: false), call.session)
-    }.inheritingConcurrency,
+    }.onRows(.combining).inheritingConcurrency,
     Builtin(
       "segmentby(func, funcArgs, segment)", running: RunningForm(columns: [1, 2], make: RunningFunction.segmentby)
     ) { call in try HigherOrder.segmentby(try call.function(0), call[1], call[2], call.session) },
     Builtin("pivot(func, funcArgs, rowAlignCol, colAlignCol)") { call in
       try HigherOrder.pivot(try call.function(0), call[1], call[2], call[3], call.session)
-    },
+    }.onRows(.combining),
     Builtin("regroup(X, label, func, [byRow=true])") { call in
       guard let matrix = call[0].matrix else { throw call.expected(0, "a matrix") }
       return try HigherOrder.regroup(
         try call.function(2), matrix, try call.vector(1), byRow: try call.bool(3, default: true), call.session)
-    },
+    }.onRows(.combining),
     Builtin("rolling(func, funcArgs, window, [step=1], [fill='none'])") { call in
       guard !call.has(4) || call[4].stringValue == "none" else {
         throw call.invalid(4, "has a meaning in metrics of `streamEngineParser` only")
       }
       return try HigherOrder.rolling(
         try call.function(0), call[1], window: try call.int(2), step: try call.int(3, default: 1), call.session)
-    },
+    }.onRows(.combining),
     Builtin(
       "moving(func, funcArgs, window, [minPeriods])", running: RunningForm(columns: [1], make: RunningFunction.moving)
     ) { call in
@@ -139,7 +139,7 @@ extension StandardCatalog {
       return try HigherOrder.twindow(
         try call.function(0), call[1], try call.vector(2), call[3], prevailing: prevailing, excluding: period,
         call.session)
-    },
+    }.onRows(.combining),
     Builtin("aggrTopN(func, funcArgs, sortingCol, top, [ascending=true])", isAggregate: true) { call in
       try HigherOrder.aggrTopN(
         try call.function(0), call[1], try call.vectorOrScalar(2), call[3],

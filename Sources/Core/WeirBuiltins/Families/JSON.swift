@@ -21,7 +21,7 @@ extension StandardCatalog {
       return try naming(call.name) { try TypedJSON.value(try JSONParser.document(text)) }
     },
     Builtin("jsonExtract(json, location, type)", body: jsonExtract).takingRowByRow(0),
-    Builtin("parseJsonTable(json, [schema], [keyCaseSensitive=true])", body: jsonTable),
+    Builtin("parseJsonTable(json, [schema], [keyCaseSensitive=true])", body: jsonTable).onRows(.moving),
   ]
 
   // MARK: jsonExtract

@@ -8,7 +8,7 @@ extension StandardCatalog {
     Builtin("histogram(X, [bins=10], [range], [density=false], [weights])") { call in try histogram(call) },
     Builtin("winsorize(X, limit, [inclusive=true], [nanPolicy='upper'])", isConcurrent: true) { call in
       .vector(try winsorized(call))
-    },
+    }.onRows(.combining),
     Builtin("winsorize!(mutable X, limit, [inclusive=true], [nanPolicy='upper'])") { call in
       call.arguments[0] = .vector(try winsorized(call))
       return call[0].copy()

@@ -18,7 +18,7 @@ extension StandardCatalog {
     },
     Builtin("isVoid(X)") { call in
       .bool(call[0].isVoid || call[0].isMissing)
-    },
+    }.onRows(.describing),
     Builtin("isNothing([X])") { call in .bool(!call.has(0) || call[0].isNothing) },
     Builtin("isNanInf(X, [includeNull=false])", axis: .elementwise) { call in
       let includesNull = try call.bool(1, default: false)
@@ -41,10 +41,10 @@ extension StandardCatalog {
     }.takingPivot,
     Builtin("bfill(obj, [limit])") { call in
       try NullFilling.neighbours(call, Filling.backward)
-    }.takingPivot,
+    }.onRows(.combining).takingPivot,
     Builtin("lfill(obj)") { call in
       try SeriesForms.each(call, 0, numericOnly: true) { .vector(try Filling.linear($0)) }
-    }.takingPivot,
+    }.onRows(.combining).takingPivot,
     Builtin("ffill!(mutable obj, [limit])") { call in
       try NullFilling.inPlace(call) { try NullFilling.neighbours($0, Filling.forward) }
     },
@@ -63,7 +63,7 @@ extension StandardCatalog {
     Builtin("nullFill!(mutable X, Y)") { call in
       try call.checkFill()
       return try NullFilling.inPlace(call) { try NullFilling.replacement($0) }
-    },
+    }.onRows(.moving),
     Builtin("nanInfFill(X, Y)", rowwiseFrom: 1) { call in
       let fill = try call.double(1)
       return try SeriesForms.each(call, 0, numericOnly: true) { column in

@@ -27,7 +27,7 @@ extension StandardCatalog {
     Builtin("neg(X)", rowwiseFrom: 1) { call in
       try OperatorKernel.negate(call[0])
     }.onScalars { ScalarForms.negated($0) },
-    Builtin("seq(start, end)") { call in try OperatorKernel.range(call[0], call[1]) },
+    Builtin("seq(start, end)") { call in try OperatorKernel.range(call[0], call[1]) }.onRows(.numbering),
     Builtin("pair(a, b)") { call in
       .pair(try Pairing.pair(call[0], call[1]))
     },

@@ -6,25 +6,27 @@ import WeirTables
 // Random numbers and distributions. All chance comes from the generator of the session.
 extension StandardCatalog {
   static let random: [Builtin] =
-    draws + samplers + cumulativeDistributions + inverseDistributions + densities + hypothesisTests
+    draws + samplers.map { $0.reading(.randomNumbers) } + cumulativeDistributions + inverseDistributions + densities
+    + hypothesisTests
 
   static let draws: [Builtin] = [
-    Builtin("rand(X, [count])") { call in try rand(call) }.onScalars(draws: true) { ScalarForms.uniformDraw($0) },
+    Builtin("rand(X, [count])") { call in try rand(call) }
+      .reading(.randomNumbers).onScalars(draws: true) { ScalarForms.uniformDraw($0) },
     Builtin("norm(mean, std, count)", aliases: ["normal"]) { call in
       let deviation = try call.double(1)
       guard deviation >= 0 else { throw call.invalid(1, "must not be negative") }
       return try shaped(call, 2) {
         try fill(call.session, Sampler(.normal(mean: try call.double(0), deviation: deviation)), $0)
       }
-    }.onScalars(draws: true) { call in
+    }.reading(.randomNumbers).onScalars(draws: true) { call in
       guard call.count == 2, let mean = call.words(0).number, let deviation = call.words(1).number, deviation >= 0
       else { return nil }
       return ScalarForms.draw(from: .normal(mean: mean, deviation: deviation), call)
     },
-    Builtin("randDiscrete(v, p, count)") { call in try randDiscrete(call) },
+    Builtin("randDiscrete(v, p, count)") { call in try randDiscrete(call) }.reading(.randomNumbers),
     Builtin("randMultivariateNormal(mean, covar, count, [sampleAsRow=true])", aliases: ["multivariateNormal"]) { call in
       try multivariateNormal(call)
-    },
+    }.reading(.randomNumbers),
     Builtin("setRandomSeed(seed)") { call in
       call.session.random = SeededRandom(seed: UInt64(bitPattern: Int64(try call.int(0))))
       return .missing

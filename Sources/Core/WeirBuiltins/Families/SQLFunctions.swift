@@ -23,12 +23,12 @@ extension StandardCatalog {
   private static func join(_ method: JoinMethod, _ parameters: String) -> Builtin {
     Builtin("\(method.rawValue)(\(parameters))", wantsArgumentNames: true) { call in
       try TableJoin.call(method, call)
-    }
+    }.onRows([.sortedEqual, .right].contains(method) ? .sorting : .joining)
   }
 
   private static func windowJoin(_ method: JoinMethod) -> Builtin {
     Builtin("\(method.rawValue)(leftTable, rightTable, window, aggs, matchingCols, [rightMatchingCols])") { call in
       throw KernelError.unsupported("\(call.name) cannot be passed as a value yet; call it by its name")
-    }
+    }.onRows(.joining)
   }
 }

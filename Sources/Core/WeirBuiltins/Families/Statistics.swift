@@ -20,7 +20,7 @@ extension StandardCatalog {
     ) { call in try call.aggregate(.average) }.skippingNulls.ignoringOrder,
     Builtin(
       "count(X)", isAggregate: true, grouped: Aggregate.count.byGroup, windowed: Aggregate.count.byRange, merge: .count
-    ) { call in try count(call) }.skippingNulls.ignoringOrder,
+    ) { call in try count(call) }.onRows(.counting).skippingNulls.ignoringOrder,
     Builtin(
       "sum2(X)", axis: .aggregate, grouped: Aggregate.sumOfSquares.byGroup, windowed: Aggregate.sumOfSquares.byRange,
       merge: .sumOfSquares

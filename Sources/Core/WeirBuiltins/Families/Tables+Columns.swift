@@ -4,7 +4,7 @@ import WeirTables
 // Changes to the columns of a table, in place.
 extension StandardCatalog {
   static let tablesOfColumns: [Builtin] = [
-    Builtin("rename!(mutable X, Y, [Z])", body: rename),
+    Builtin("rename!(mutable X, Y, [Z])", body: rename).onRows(.moving),
     Builtin("addColumn(mutable table, colNames, colTypes)") { call in
       let names = try call.strings(1)
       let types = try call.vectorOrScalar(2)
@@ -23,7 +23,7 @@ extension StandardCatalog {
         return try Vector.nulls(empty.type, count: rows, scale: empty.scale)
       }
       return call[0].copy()
-    },
+    }.onRows(.moving),
     Builtin("dropColumns!(mutable table, colNames)", aliases: ["drop!"]) { call in
       if let stored = call[0].databaseTable {
         try stored.dropColumns(try call.strings(1), by: call.name)
@@ -33,7 +33,7 @@ extension StandardCatalog {
         try call.table(0).dropColumns(try call.strings(1), by: call.name)
       }
       return call[0].copy()
-    },
+    }.onRows(.moving),
     Builtin("replaceColumn!(mutable table, colName, newCol)") { call in
       if let stored = call[0].databaseTable {
         let (name, model) = (try call.string(1), try call.vector(2))
@@ -54,12 +54,12 @@ extension StandardCatalog {
       }
       try table.replaceColumns(names, with: columns)
       return call[0].copy()
-    },
+    }.onRows(.moving),
     Builtin("reorderColumns!(mutable table, reorderedColNames)") { call in
       try call[0].segmentedTable?.check(.reorder(call.name))
       try call.table(0).reorderColumns(try call.strings(1))
       return call[0].copy()
-    },
+    }.onRows(.moving),
   ]
 
   /// One column for a single name, a tuple of them for several.

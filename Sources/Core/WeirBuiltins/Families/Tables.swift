@@ -8,7 +8,7 @@ extension StandardCatalog {
     tablesOfColumns + tablesWithKeys + tablesOfOtherKinds + tablesInPartitions + [
       Builtin("table([X], [colNames], [colTypes], args...)", wantsArgumentNames: true) { call in
         .table(try makeTable(call, from: 0))
-      },
+      }.onRows(.copying),
       Builtin("tableInsert(mutable table, args...)") { call in
         guard let name = call[0].stringValue else { return .int(try insert(call, into: call[0])) }
         guard let named = call.session.globals.value(name) ?? call.session.shared.value(name), named.rowTarget != nil
@@ -16,7 +16,7 @@ extension StandardCatalog {
           throw KernelError(.name, "tableInsert: there is no table `\(name)`")
         }
         return .int(try insert(call, into: named))
-      }.takingParts(1),
+      }.onRows(.moving).takingParts(1),
       Builtin("schema(table)") { call in
         if let partitioned = call[0].partitionedTable { return .dictionary(try partitionedSchema(partitioned)) }
         if let stored = call[0].databaseTable { return .dictionary(try DatabaseSchema.dictionary(stored)) }
@@ -39,7 +39,7 @@ extension StandardCatalog {
         values.push(.int(-1))
         if let key = table.key { values.push(.vector(try StringVector(key.columns))) }
         return .dictionary(try DictionaryObject(keys: keys, values: values))
-      },
+      }.onRows(.describing).reading(.storedData),
     ]
 
   // MARK: table

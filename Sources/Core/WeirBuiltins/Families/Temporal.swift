@@ -96,11 +96,11 @@ extension StandardCatalog {
       let nanoseconds = call.session.localTime
       if try call.bool(0, default: false) { return .integer(nanoseconds, .nanotimestamp) }
       return .integer(TemporalConversion.floorDivide(nanoseconds, 1_000_000), .timestamp)
-    }.with(.stable),
+    }.reading(.clock).with(.stable),
     Builtin("today()") { call in
       let nanoseconds = call.session.localTime
       return .integer(TemporalConversion.floorDivide(nanoseconds, TemporalConversion.nanosecondsPerDay), .date)
-    }.with(.stable),
+    }.reading(.clock).with(.stable),
     Builtin("gmtime(X)", axis: .elementwise) { call in
       let zone = call.session.localZone
       return try mapping(call) { try ZoneConversion.convert($0, from: zone, to: .utc) }

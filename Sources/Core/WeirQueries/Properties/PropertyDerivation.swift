@@ -323,7 +323,7 @@ final class PropertyDerivation {
 
 extension Expression {
   /// The operands that an operator takes row by row, and those that it takes as a whole; nil for other expressions.
-  var rowOperands: (rows: [Expression], wholes: [Expression])? {
+  package var rowOperands: (rows: [Expression], wholes: [Expression])? {
     switch kind {
     case .unary(_, let operand), .isNull(let operand, _), .cast(let operand, _): ([operand], [])
     case .between(let operand, let low, let high): ([operand, low, high], [])

@@ -173,6 +173,9 @@ package final class Builtin: @unchecked Sendable {
   /// The names for which `f().name` is run as `f("name")`, so that the function knows which part the script reads.
   private(set) var selectableMembers: [String] = []
   private var declaredStability: Stability?
+  /// Nil for a function that reads only its arguments, or that may have side effects.
+  package private(set) var outsideInput: OutsideInput?
+  private var declaredRowUse: RowUse?
   /// Whether the function calls functions among its arguments, and so has their stability too.
   package private(set) var callsArguments = false
   /// Tells from the other arguments that an elementwise function does not count from the least value of its input.
@@ -235,6 +238,18 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `stability`.
   package func with(_ stability: Stability) -> Builtin {
     declaredStability = stability
+    return self
+  }
+
+  /// Sets `outsideInput`.
+  package func reading(_ input: OutsideInput) -> Builtin {
+    outsideInput = input
+    return self
+  }
+
+  /// Sets `rowUse`.
+  package func onRows(_ use: RowUse) -> Builtin {
+    declaredRowUse = use
     return self
   }
 
@@ -432,6 +447,13 @@ package final class Builtin: @unchecked Sendable {
     if tests != nil, count == 2 { return 0..<1 }
     if isElementwise || count >= rowwiseFrom ?? .max { return 0..<count }
     return rowArguments?.clamped(to: 0..<count)
+  }
+
+  /// Applies to the calls for which `rowArguments(of:)` is nil.
+  package var rowUse: RowUse? {
+    if let declaredRowUse { return declaredRowUse }
+    if case .vector = axis { return .combining }
+    return isAggregate || running != nil ? .combining : takesRows ? .moving : nil
   }
 
   /// Whether the values of a call may depend on the least value of its input, as those of `transFreq(day, "2D")` do.

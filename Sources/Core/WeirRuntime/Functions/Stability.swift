@@ -7,3 +7,8 @@ package enum Stability: Comparable, Sendable {
   /// The call may have side effects, or another result each time.
   case volatile
 }
+
+/// The reason why a function without side effects may give another result for the same arguments.
+package enum OutsideInput: Sendable {
+  case clock, randomNumbers, storedData
+}

@@ -2,9 +2,6 @@ import WeirSyntax
 import WeirTables
 
 extension SessionContext {
-  /// The built-ins that are volatile only because another call may give another result.
-  private static let volatileReaders: Set<String> = ["loadTable", "loadText", "schema", "rand", "randNormal", "normal"]
-
   /// Whether statements certainly change nothing: they are queries that call only built-ins without side effects.
   func onlyReads(_ statements: [Statement]) -> Bool {
     var words: NameCollector = NameCollector()
@@ -38,6 +35,6 @@ extension SessionContext {
     }
     let declaration: Builtin = builtin.declaration
     if declaration.explainsQueries || JoinMethod(rawValue: name) != nil { return true }
-    return !declaration.callsArguments && (declaration.stability != .volatile || Self.volatileReaders.contains(name))
+    return !declaration.callsArguments && (declaration.stability != .volatile || declaration.outsideInput != nil)
   }
 }

@@ -1,3 +1,4 @@
+import WeirRunning
 import WeirRuntime
 import WeirTables
 

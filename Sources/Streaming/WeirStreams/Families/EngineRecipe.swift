@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirSyntax
 import WeirTables

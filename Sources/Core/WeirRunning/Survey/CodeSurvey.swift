@@ -9,6 +9,7 @@ import WeirTables
 ///     let engines = survey.strings.filter(board.contains)
 ///
 /// It follows calls, fixed arguments and captured values, and notes for each variable where its value may come from.
+/// A built-in mixes the rows that it gets, unless its declaration says otherwise.
 package final class CodeSurvey {
   /// The possible origins of a value. A constant, a fixed argument and a captured value have none.
   package struct Traits: OptionSet, Hashable {
@@ -31,21 +32,40 @@ package final class CodeSurvey {
     /// It has the row numbers of the batch, which are harmless as the range of a loop.
     package static let numbered: Traits = Traits(rawValue: 128)
 
+    /// It is not known to have a list for each row, so an index may pick a row.
+    static let flat: Traits = Traits(rawValue: 256)
+
     /// The batch that a function gets.
-    package static let rows: Traits = [.computed, .batch]
+    package static let rows: Traits = [.computed, .batch, .flat]
+    /// A column of the batch that is an array vector.
+    static let lists: Traits = [.computed, .batch]
 
     /// The traits of a range whose bounds have these.
     var ofRange: Traits { contains(.counted) ? subtracting(.counted).union(.numbered) : self }
   }
 
+  /// A call that is meant to see several rows.
+  enum Combination {
+    /// A function defined with `defg`.
+    case aggregate(Function)
+    case builtin(String, caller: String)
+  }
+
   let session: SessionContext
+  /// The traits of the arguments of a function that is used as a value, as in `each(f, x)`.
+  let indirect: Traits
+  /// Whether rows get only into operations that take them one by one.
+  private(set) var isRowwise: Bool = true
+  private(set) var combination: Combination?
+  /// The name of the function that is being visited.
+  private var caller: String = ""
   /// The names that are neither variables nor functions, and so may be shared tables.
-  var names: Set<String> = []
-  private(set) var strings: Set<String> = []
+  package internal(set) var names: Set<String> = []
+  package private(set) var strings: Set<String> = []
   /// The tables and engines among the values.
-  private(set) var targets: [EmbeddedValue] = []
+  package private(set) var targets: [EmbeddedValue] = []
   /// Whether it writes to an engine, or runs code, whose name is not known.
-  private(set) var computesNames: Bool = false
+  package private(set) var computesNames: Bool = false
   package private(set) var builtins: Set<String> = []
   /// Whether it changes a value in place.
   package var mutates: Bool = false
@@ -65,21 +85,14 @@ package final class CodeSurvey {
   private static let lookups: Set<String> = [
     "getStreamEngine", "getLeftStream", "getRightStream", "funcByName", "objByName",
   ]
-  private static let joins: Set<String> = ["ej", "lj", "lsj", "fj", "cj", "aj", "wj", "pwj", "unionAll"]
-  private static let sorts: Set<String> = ["sort", "sort!", "sortBy!", "isort", "isort!", "reverse", "sej", "unpivot"]
-  /// These combine rows, although their declarations do not say so.
-  private static let groupings: Set<String> = [
-    "groupby", "contextby", "segmentby", "pivot", "regroup", "distinct", "head", "tail", "rowNo", "rank", "denseRank",
-    "isDuplicated", "reduce", "eachPre", "eachPost", "rolling", "window", "twindow", "tmoving", "segment",
-  ]
-  private static let counts: Set<String> = ["size", "count", "rows"]
-  /// Besides the functions that begin with `rand`.
-  private static let volatiles: Set<String> = ["now", "today", "norm", "shuffle", "shuffle!"]
 
-  package init(in session: SessionContext) { self.session = session }
+  package init(in session: SessionContext, indirect: Traits = .computed) {
+    self.session = session
+    self.indirect = indirect
+  }
 
   /// The texts of the script functions that it has reached, without comments and layout.
-  var definitions: [(name: String, text: String)] {
+  package var definitions: [(name: String, text: String)] {
     calls.values.map { entry -> (name: String, text: String) in
       let definition: FunctionDefinition = entry.function.definition
       return (definition.name?.text ?? "", TreePrinter().text(definition))
@@ -90,7 +103,7 @@ package final class CodeSurvey {
   @discardableResult @inline(never)
   package func add(_ value: borrowing Cell) -> Traits {
     if let text = value.stringValue { return add(string: text) }
-    if let function = value.function { return call(function, with: [.rows]).subtracting(.rows) }
+    if let function = value.function { return call(function, with: [indirect.union(.rows)]).subtracting(.rows) }
     guard value.isHeap, hasRoom, objects.updateValue(EmbeddedValue(value.copy()), forKey: value.bits) == nil else {
       return []
     }
@@ -113,7 +126,7 @@ package final class CodeSurvey {
 
   /// Visits an expression of metacode, whose unknown names are columns.
   @discardableResult
-  func add(_ expression: Expression, _ variables: CapturedVariables) -> Traits {
+  package func add(_ expression: Expression, _ variables: CapturedVariables) -> Traits {
     var walker: SurveyWalker = SurveyWalker(self, code: nil)
     walker.columns = .computed
     for (name, value) in variables { walker.variables[name] = add(value.cell) }
@@ -151,6 +164,7 @@ package final class CodeSurvey {
   package func call(_ function: Function, with arguments: [Traits], columns: Traits? = nil) -> Traits {
     let unknown: Traits = arguments.reduce([.computed, .rearranged]) { $0.union($1) }
     guard hasRoom else { return unknown }
+    if !(function is ScriptFunction || function is BuiltinFunction) { noteWhole(unknown) }
     switch function {
     case let script as ScriptFunction: return call(script, arguments)
     case let builtin as BuiltinFunction: return call(builtin.declaration, arguments, columns)
@@ -168,6 +182,19 @@ package final class CodeSurvey {
     }
   }
 
+  /// Visits a function that is named without a call.
+  @discardableResult
+  func mention(_ function: Function) -> Traits {
+    noteWhole(indirect)
+    let count: Int = function is ScriptFunction ? function.parameters.list.count : 1
+    return call(function, with: Array(repeating: indirect, count: count))
+  }
+
+  /// Records an operation that takes a value as a whole.
+  func noteWhole(_ traits: Traits) { if traits.contains(.batch) { isRowwise = false } }
+
+  func noteCombination(by name: String) { combination = combination ?? .builtin(name, caller: caller) }
+
   /// Visits a function again only if its arguments have other traits, which ends a recursion.
   private func call(_ function: ScriptFunction, _ given: [Traits]) -> Traits {
     let key: ObjectIdentifier = ObjectIdentifier(function)
@@ -175,10 +202,15 @@ package final class CodeSurvey {
     let arguments: [Traits] = parameters.indices.map { $0 < given.count ? given[$0] : .computed }
     if let known = calls[key]?.results[arguments] { return known }
     let guess: Traits = arguments.reduce(.computed) { $0.union($1) }
+    if function.isAggregate, guess.contains(.batch) { combination = combination ?? .aggregate(function) }
+    if function.isAggregate { noteWhole(guess) }
     if let results = calls[key]?.results, results.count >= Self.visitsMax {
+      noteWhole(guess)
       return results.values.reduce(guess) { $0.union($1) }
     }
     calls[key, default: (function, [:])].results[arguments] = guess
+    let outer: String = exchange(&caller, with: function.name)
+    defer { caller = outer }
     var walker: SurveyWalker = SurveyWalker(self, code: function.code)
     for (name, value) in function.capturedValues() { walker.variables[name] = add(value.cell) }
     for (parameter, traits) in zip(parameters, arguments) { walker.variables[parameter.name.text] = traits }
@@ -198,18 +230,35 @@ package final class CodeSurvey {
     let picksEngine: Bool = Self.lookups.contains(name) && name != "objByName" || name == "appendForJoin"
     if picksEngine && !isKnown || name == "runScript" || name == "parseExpr" { computesNames = true }
     var traits: Traits = arguments.reduce(.computed) { $0.union($1) }
-    if Self.volatiles.contains(name) || name.hasPrefix("rand") && !name.hasPrefix("random") { traits.insert(.volatile) }
-    guard builtin.rowArguments(of: arguments.count) == nil, name != "table" else { return traits }
-    if name == "til" || name == "seq" { return traits.ofRange }
-    traits.subtract(name == "reverse" ? .counted : [.counted, .numbered])
+    if [.clock, .randomNumbers].contains(builtin.outsideInput) { traits.insert(.volatile) }
+    if let rows = builtin.rowArguments(of: arguments.count),
+      !arguments.indices.contains(where: { arguments[$0].contains(.batch) && !rows.contains($0) })
+    {
+      if builtin.mayBeAnchored(argumentCount: arguments.count) { noteWhole(traits) }
+      return builtin.isElementwise ? traits : traits.union(.flat)
+    }
+    if builtin.takesRows, arguments.contains(.lists) { return traits.union(.flat) }
+    switch builtin.rowUse {
+    case .copying: return traits.union(.flat)
+    case .describing: return .computed
+    case .numbering:
+      noteWhole(traits)
+      return traits.ofRange
+    default: traits.subtract(builtin.rowUse == .sorting ? .counted : [.counted, .numbered])
+    }
     // `count(*)` names no column.
     guard traits.contains(.batch) || builtin.isAggregate && columns?.contains(.batch) == true else { return traits }
-    if Self.counts.contains(name), columns == nil { return [.computed, .counted] }
-    if Self.sorts.contains(name) || Self.joins.contains(name) && arguments.dropFirst().first?.contains(.batch) == true {
-      return traits.union([.rearranged, .reordered])
+    isRowwise = false
+    // A rearranged value may be the list of a single row.
+    if builtin.isAggregate || builtin.running != nil || builtin.rowUse == .combining && !traits.contains(.rearranged) {
+      noteCombination(by: name)
     }
-    let goesAlongColumn: Bool = if case .vector = builtin.axis { true } else { builtin.running != nil }
-    let isAggregate: Bool = builtin.isAggregate || goesAlongColumn || Self.groupings.contains(name)
-    return traits.union(isAggregate ? [.rearranged, .aggregated] : .rearranged)
+    switch builtin.rowUse {
+    case .counting where columns == nil: return [.computed, .counted]
+    case .joining where arguments.dropFirst().first?.contains(.batch) == true, .sorting:
+      return traits.union([.rearranged, .reordered])
+    case .joining, .moving: return traits.union(.rearranged)
+    default: return traits.union([.rearranged, .aggregated])
+    }
   }
 }

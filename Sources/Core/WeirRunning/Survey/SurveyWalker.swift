@@ -1,3 +1,4 @@
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -27,9 +28,6 @@ struct SurveyWalker: TreeWalker {
   }
 
   mutating func result(of function: FunctionDefinition) -> Traits {
-    for parameter in function.parameters where variables[parameter.name.text] == nil {
-      variables[parameter.name.text] = .computed
-    }
     for parameter in function.parameters { _ = traits(of: parameter.defaultValue) }
     let outer: Traits = exchange(&returned, with: [])
     if case .expression(let body) = function.body { returned = traits(of: body) }
@@ -47,7 +45,11 @@ struct SurveyWalker: TreeWalker {
 
   mutating func walk(_ function: inout FunctionDefinition) {
     let outer: Traits? = columns.take()
+    let names: [String] = function.parameters.map(\.name.text)
+    let hidden: [Traits] = names.map { variables.updateValue(survey.indirect, forKey: $0) ?? .computed }
+    survey.noteWhole(survey.indirect)
     seen.formUnion(result(of: function).union(.computed))
+    for (name, traits) in zip(names, hidden) { variables[name] = traits }
     columns = outer
   }
 
@@ -60,34 +62,58 @@ struct SurveyWalker: TreeWalker {
     case .constants(let constants): for case .string(let literal) in constants { _ = survey.add(string: literal.text) }
     case .name(let name): seen.formUnion(traits(of: name))
     case .embedded(let value as EmbeddedValue): seen.formUnion(survey.add(value.cell))
-    case .partial(let callee, let arguments): seen.formUnion(result(of: callee, arguments))
+    case .partial(let callee, let arguments): seen.formUnion(result(of: callee, arguments, isPartial: true))
     case .methodPartial(let target, let method, let arguments):
-      seen.formUnion(result(of: Expression(.name(method), span: .none), [Argument(value: target)] + arguments))
+      let callee: Expression = Expression(.name(method), span: .none)
+      seen.formUnion(result(of: callee, [Argument(value: target)] + arguments, isPartial: true))
+    case .index(let base, let indices): seen.formUnion(element(of: base, at: indices))
     default:
       let outer: Traits = exchange(&seen, with: .computed)
       try mapChildren(of: &expression)
       switch expression.kind {
-      case .index(let base, let indices):
-        // The index of a column may pick an element of each row, as in `bids[0]`.
-        let isTable: Bool = if case .name = base.kind { columns == nil } else { false }
-        if seen.intersection([.batch, .rearranged]) == .batch {
-          if seen.contains(.counted) || isTable && Self.isPosition(indices.first ?? nil) { seen.insert(.aggregated) }
-          if seen.contains(.numbered) { seen.insert(.reordered) }
-        }
-        seen = seen.subtracting([.counted, .numbered]).union(.rearranged)
-      case .pair, .binary(.range, _, _): seen = seen.ofRange
-      case .over where columns?.contains(.batch) == true: seen.insert(.aggregated)
-      default: break
+      case .vector, .tuple, .member, .named: break
+      case .pair, .binary(.range, _, _):
+        survey.noteWhole(seen)
+        seen = seen.ofRange
+      case .over where columns?.contains(.batch) == true:
+        survey.noteWhole(.batch)
+        seen.insert(.aggregated)
+      case .binary, .quantifiedComparison:
+        guard seen.contains(.batch),
+          expression.rowOperands?.wholes.contains(where: { traits(of: $0).contains(.batch) }) != false
+        else { break }
+        survey.noteWhole(seen)
+        seen.formUnion([.rearranged, .aggregated])
+      default: if expression.rowOperands == nil { survey.noteWhole(seen) }
       }
       seen.formUnion(outer)
     }
+  }
+
+  private mutating func element(of base: Expression, at indices: [Expression?]) -> Traits {
+    let container: Traits = traits(of: base)
+    let keys: Traits = indices.reduce(.computed) { $0.union(traits(of: $1)) }
+    var found: Traits = container.union(keys)
+    // `sectors[sym]` looks up each row, and `bids[0]` picks an element of each row's list.
+    if indices.count > 1 || container.contains(.batch) && (container.contains(.flat) || keys.contains(.batch)) {
+      survey.noteWhole(found)
+    }
+    // The types of a table's columns are not known, so only a variable counts as having no lists.
+    let isTable: Bool = if case .name = base.kind { columns == nil } else { false }
+    if found.intersection([.batch, .rearranged]) == .batch {
+      if found.contains(.counted) || isTable && Self.isPosition(indices.first ?? nil) { found.insert(.aggregated) }
+      if found.contains(.numbered) { found.insert(.reordered) }
+    }
+    if case .pair = (indices.first ?? nil)?.kind {} else { found.insert(.flat) }
+    return found.subtracting([.counted, .numbered]).union(.rearranged)
   }
 
   private func traits(of name: Name) -> Traits {
     if let known = variables[name.text] { return known }
     // A column hides a built-in of its name.
     if let function = function(named: name), columns == nil || function is ScriptFunction {
-      return survey.call(function, with: []).union(columns ?? [])
+      let isLocal: Bool = code?.slots[name.text] != nil
+      return (isLocal ? survey.call(function, with: []) : survey.mention(function)).union(columns ?? [])
     }
     survey.names.insert(name.text)
     guard let shared = survey.session.shared.value(name.text), shared.table == nil else { return columns ?? .computed }
@@ -97,6 +123,11 @@ struct SurveyWalker: TreeWalker {
   private func function(named name: Name) -> Function? {
     let key: String = (name.modulePath + [name.key]).joined(separator: "::")
     let session: SessionContext = survey.session
+    if name.isRoot, let builtin = session.catalog.function(key) {
+      // `::f` skips the functions of modules. In a module it also skips those of the script.
+      guard session.functions[key] != nil else { return builtin }
+      survey.noteWhole(survey.indirect)
+    }
     guard let bound = code?.functions[key] else {
       return session.function(named: key) ?? (code == nil ? session.globals.value(key)?.function : nil)
     }
@@ -104,7 +135,7 @@ struct SurveyWalker: TreeWalker {
     return bound is ScriptFunction && bound.name == key ? session.functions[key] ?? bound : bound
   }
 
-  private mutating func result(of callee: Expression, _ arguments: [Argument]) -> Traits {
+  private mutating func result(of callee: Expression, _ arguments: [Argument], isPartial: Bool = false) -> Traits {
     var known: Function?
     if case .name(let name) = callee.kind, variables[name.text] == nil { known = function(named: name) }
     if case .embedded(let value as EmbeddedValue) = callee.kind { known = value.cell.function }
@@ -112,15 +143,26 @@ struct SurveyWalker: TreeWalker {
     for argument in arguments {
       let index: Int = argument.keyword.flatMap { known?.parameters.index(of: $0.text) } ?? given.count
       while given.count <= index { given.append(.computed) }
-      given[index] = traits(of: argument.value)
+      given[index] = isPartial && argument.value == nil ? survey.indirect : traits(of: argument.value)
       noteOrigin(argument.value, of: argument.aliases.map(\.text))
+    }
+    if isPartial {
+      survey.noteWhole(survey.indirect)
+      while given.count < known?.parameters.required ?? 0 { given.append(survey.indirect) }
+    } else if arguments.allSatisfy({ $0.keyword == nil }) {
+      // `max(x,)` has one argument.
+      given.removeLast(arguments.reversed().prefix { $0.value == nil }.count)
     }
     if case .template(_, let template) = callee.kind, "POATGX".contains(template.kind.rawValue),
       given.contains(where: { $0.contains(.batch) })
     {
       given.append(.aggregated)
     }
-    guard let known else { return given.reduce(traits(of: callee).union([.computed, .rearranged])) { $0.union($1) } }
+    guard let known else {
+      let result: Traits = given.reduce(traits(of: callee).union([.computed, .rearranged])) { $0.union($1) }
+      survey.noteWhole(result)
+      return result
+    }
     // A further argument gives the direction.
     if ["sortBy!": 2, "isort": 1][known.name] == arguments.count { noteSortKey(arguments.last?.value) }
     let result: Traits = survey.call(known, with: given, columns: columns)
@@ -234,10 +276,22 @@ struct SurveyWalker: TreeWalker {
       for value in values { returned.formUnion(traits(of: value)) }
       return
     case .ifElse(let branches, _):
-      for branch in branches { returned.formUnion(traits(of: branch.condition).intersection(.volatile)) }
+      for branch in branches {
+        let condition: Traits = traits(of: branch.condition)
+        survey.noteWhole(condition)
+        returned.formUnion(condition.intersection(.volatile))
+      }
     case .forIn(let names, let source, _):
       let element: Traits = traits(of: source).subtracting(.numbered).union([.computed, .rearranged])
-      for name in names { variables[name.text] = element }
+      survey.noteWhole(element)
+      for name in names { variables[name.text, default: []].formUnion(element) }
+      return try walk(loop: &statement)
+    case .doWhile(_, let condition):
+      try walk(loop: &statement)
+      return survey.noteWhole(traits(of: condition))
+    case .constant(_, let value), .alias(_, let value): survey.noteWhole(traits(of: value))
+    // The failure of one row would give all rows the result of the handler.
+    case .tryCatch: survey.noteWhole(variables.values.reduce([]) { $0.union($1) })
     case .insert(let insert): changed = insert.targets.first?.table
     case .update(let update): changed = update.table
     case .delete(let delete): changed = delete.table
@@ -252,9 +306,19 @@ struct SurveyWalker: TreeWalker {
     change(changed, to: table.contains(.batch) ? seen : seen.union(.rearranged))
   }
 
+  /// A later turn sees the values that an earlier one has assigned.
+  private mutating func walk(loop: inout Statement) throws {
+    var before: [String: Traits]
+    repeat {
+      before = variables
+      try mapChildren(of: &loop)
+    } while variables != before
+  }
+
   /// Notes a change in place. The value may be a shared variable, through which later results see it.
   private mutating func change(_ target: Expression?, to traits: Traits) {
     survey.mutates = true
+    survey.noteWhole(traits)
     returned.formUnion(traits.intersection(.volatile))
     switch target?.kind {
     case .name(let name): variables[name.text]?.formUnion(traits)
