@@ -11,6 +11,7 @@ struct SearchColumn: Sendable {
   var analyzer: SearchAnalyzer?
   /// The text of a value that is not given.
   var defaultValue: [UInt8] = []
+  var isZeroByDefault: Bool { valueType.isNumber && defaultValue == [UInt8(ascii: "0")] }
   var isUpdatable = false
   var hasAttribute = false
   var hasIndex = false
