@@ -3,7 +3,7 @@
 `series/operations.py` has the operations, and `series/history.py` the checks. Most histories run as a script in
 simulated time. Others run on a server, for the line protocol and consumers; there `keep` shrinks to let time pass.
 
-Beside operations and features, `WEIR_HISTORY_WITHOUT` takes the checks `status`, `orphans`, `cuts`, `strings`,
+Beside operations and features, `WEIR_HISTORY_WITHOUT` takes the checks `status`, `orphans`, `strings`,
 `expired_rows`, `verification` and `model`, so that a search can go on past a known fault.
 """
 

@@ -26,11 +26,6 @@ MISTAKES = {
         SERIES + "insert into d.a using d.s tags (1) values (7, 1) d.b using d.s tags (2) values (7, 2) (5, 2) (7, 3);",
         SERIES + 'append!(seriesTable("d.m"), table(take(now(), 2) as ts, 1 2 as v))',
     ],
-    "unix-seconds": [
-        SERIES + "insert into d.m values (1714550520, 3);",
-        "create database u keep 36500 precision 'us'; create table u.m (ts timestamp, v int); "
-        "insert into u.m values (1714550520000, 3);",
-    ],
     "null-comparison": [
         "delete from t where price < 0",
         "update t set price = -40.0 where id > 0 and -40 >= price * 2",

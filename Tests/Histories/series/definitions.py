@@ -189,7 +189,11 @@ class Definition:
     def _items(self) -> str:
         word, value = "last" if self._takes_last else "max", "min" if self.has_unordered_ties else "first"
         last = "cast(10 * twa(v) as bigint)" if self.has_twa else f"{value}(v)"
-        return f"count(*) s, sum(v) v, {word}(w) w, {last} f"
+        return f"count(*) s, sum(v) v, {self._fitted(f'{word}(w)')}, {last} f"
+
+    def _fitted(self, string: str) -> str:
+        """The item for the column `w`. A string that is too long for the target would suspend the stream."""
+        return f"substr({string}, 1, {NARROW_WIDTH}) w" if self.has_narrow_target else f"{string} w"
 
     def _window(self, kind: str) -> str:
         length, step = self.scale.length(self.length), self.scale.length(self.step)
@@ -214,7 +218,7 @@ class Definition:
         options += ["ignore expired 1"] * self.has_ignore_late + ["ignore update 1"] * self.has_ignore_update
         options += ["fill_history 1"] * self.has_history
         items = {
-            "rows": f"{self._time} ts, {self._time} e, s, v, w, v f",
+            "rows": f"{self._time} ts, {self._time} e, s, v, {self._fitted('w')}, v f",
             "interp": "_irowts ts, _irowts e, interp(s) s, interp(v) v, 'i' w, interp(v) f",
         }.get(self.kind, f"_wstart ts, _wend e, {self._items}")
         keys = [f"{key} k{index}" for index, key in enumerate(self.keys)]
@@ -267,7 +271,7 @@ class Definition:
             items = f"{items.rpartition(', ')[0]}, cast(_tpre_wstart as bigint) f"
         if self.variant in ("each_row", "force_output"):
             bounds = f"{self._time} ts, {self._time} e" if self.variant == "each_row" else bounds
-            items = "s, v, w, v f"
+            items = f"s, v, {self._fitted('w')}, v f"
         within = f"{self._time} >= _twstart and {self._time} {'<' if self.kind == 'interval' else '<='} _twend"
         rows = {
             "%%trows": "%%trows",

@@ -345,7 +345,6 @@ class StreamCheck:
         self.target_rows: dict[str, dict[tuple, Row]] = {}
         self.target_tables: dict[str, dict[str, Row]] = {}
         self.readings: dict[str, list[tuple]] = {}
-        self.cuts: set[str] = set()
         self.rows: dict[tuple, Row] = {}
         self.aligned: dict[tuple, Row] = {}
 
@@ -360,10 +359,6 @@ class StreamCheck:
                 other.source == stream.target and other.has_ignore_update for other in step.streams
             ):
                 changes[stream.target].repeated = self._repeated(stream, change, changes[stream.target], rows, computed)
-            if STATUS in answers and stream.name in self.cuts and "cuts" not in SWITCHED_OFF:
-                messages = [message for name, _, message in answers[STATUS] if name == stream.name and message]
-                if all("ignored late rows" in message for message in messages):
-                    raise Mismatch("a string is cut in silence", f"{STATUS}\n{stream.name} has no message")
         self.rows, self.aligned = step.rows, step.aligned
 
     def _virtual_input(self, stream: Definition, step: Step) -> tuple[Change, list[Row]]:
@@ -495,7 +490,6 @@ class StreamCheck:
             before, final = {}, set()
             self.target_tables[stream.target] = {}
             self.target_rows[stream.target], self.readings[stream.target] = {}, []
-            self.cuts.discard(stream.name)
             self.unseen[stream.name] = {row.key for row in stored if row.time < first_kept}
             kept = [row for row in stored if row.time >= first_kept]
             self.earlier[stream.name] = {row.key for row in stored if row.time < first_kept or not stream.has_history}
@@ -551,9 +545,4 @@ class StreamCheck:
         if wrong and not ("strings" in SWITCHED_OFF and kind_of(stream, wrong, found) == "a string is truncated"):
             lines = [f"{key}: expected {' or '.join(map(str, wrong[key]))}, found {found.get(key)}" for key in wrong]
             raise Mismatch(kind_of(stream, wrong, found), "\n".join(["", stream.reading, *sorted(lines)[:8]]))
-        if change.recalculated and change.recalculated[0] == stream.name:
-            self.cuts.discard(stream.name)
-        # Only a cut gives this string, which no row of a source table has.
-        if not stream.is_chained and any(row[3] == "cd" and row != before.get(key) for key, row in found.items()):
-            self.cuts.add(stream.name)
         return set(allowed)

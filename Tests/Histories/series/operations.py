@@ -235,6 +235,8 @@ class Plan:
                 continue
             if exemptions.forbids_expired_row([*self.streams.values()], database, table, time):
                 continue
+            if time < database.first_kept and not self._is_read(table):
+                continue
             is_first_line = as_lines and "m" not in database.families
             if is_first_line:
                 database.families["m"] = Family({"w": 0, "host": 0})
@@ -273,6 +275,20 @@ class Plan:
         if parts:
             reads = any(row.time < database.first_kept for row in inserted)
             self._add(request, Change(inserted=inserted, written=written), reads=reads)
+
+    def _readers(self, table: str) -> list[Definition]:
+        """The streams that were created on the super table or normal table that holds the rows of a table."""
+        return [
+            each for each in self.streams.values() if not each.is_chained and (each.source == "t") == (table == "t")
+        ]
+
+    def _is_read(self, table: str) -> bool:
+        """Whether a table surely takes a row that is older than `keep`."""
+        live = [each for each in self._readers(table) if each.name not in self.orphans]
+        return any(not each.is_on_virtual_table or self._has_sources(each.source) for each in live)
+
+    def _has_sources(self, table: str) -> bool:
+        return bool(self.database.virtual) and not self._lacks_source(table)
 
     def _earlier_versions(self, given: dict) -> list[dict]:
         """Other values for the key of a row, earlier in its statement. No reader sees them."""
@@ -314,7 +330,11 @@ class Plan:
         requests = [f"{head} ({time + 1}, {key}1, 9, '{'z' * 500}')", f"{head} (-1, {key}1, 9, 'a')"]
         requests += [f"{head} ({time + 1}, null, 1, 9, 'a')"] * bool(key)
         requests += [f"{head} c9 using m (host) tags ('{'z' * 500}') ({self.scale.time_column}) values ({time})"]
+        if self.keep and not self._readers(table):
+            requests.append(f"{head} ({self.database.first_kept - self.scale.unit}, {key}1, 9, 'a')")
         name = "t" if table == "t" else "m"
+        if name in self.topics.values():
+            requests.append(f"alter table {name} drop column v")
         if any(stream.source == name and stream.name not in self.orphans for stream in self.streams.values()):
             requests.append(f"alter table {name} drop column v")
         if self.is_served and table != "t":

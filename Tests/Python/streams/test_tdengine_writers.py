@@ -146,7 +146,7 @@ class Statement:
 
 
 def test_a_bound_range_is_filled(weir: Server) -> None:
-    rows(weir, "create table t (ts timestamp, v int); insert into t values (2000000000, 7)")
+    rows(weir, "create table t (ts timestamp, v int); insert into t values (2500000000, 7)")
     statement = taosws.connect(f"taosws://root:taosdata@127.0.0.1:{weir.rest_port}/d").stmt2_statement()
     statement.prepare("select max(v) from t where ts >= ? and ts < ? interval(1s) fill(value, 0)")
     bounds = [taosws.nanos_timestamps_to_column([second * 10**9]) for second in (1, 4)]
@@ -249,13 +249,13 @@ def test_a_topic_follows_a_rename_and_names_a_drop(weir: Server, flush: str) -> 
     rows(weir, "create topic f as select bar, x, hall from m where hall = 1; insert into p values (1, 5, 7)")
     consumed(weir, "f", "first", 1)
     rows(weir, "alter stable m rename tag hall building; alter stable m add tag hall int")
-    rows(weir, "alter stable m drop column x; insert into p values (2, 6);" + flush)
+    rows(weir, "insert into p values (2, 6, null);" + flush)
     weir.stop(signal.SIGKILL)
-    rows(weir.start(), "insert into p values (3, 7)")
-    assert consumed(weir, "f", "g", 3) == [(5, 7, 1), (6, None, 1), (7, None, 1)]
+    rows(weir.start(), "insert into p values (3, 7, 8)")
+    assert consumed(weir, "f", "g", 3) == [(5, 7, 1), (6, None, 1), (7, 8, 1)]
     rows(weir, "drop stable m; drop database d")
     notices = [line for line in weir.log.read_text().splitlines() if "the topic `f`" in line]
-    assert len(notices) == 3 and "`x`" in notices[0], notices
+    assert len(notices) == 2 and "`m`" in notices[0], notices
 
 
 def test_the_sample_home_keeps_the_names_of_its_topic(server: Server) -> None:

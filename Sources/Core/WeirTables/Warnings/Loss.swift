@@ -33,7 +33,6 @@ package struct Loss: Sendable {
       case .lostRows: ("row is discarded by", "rows are discarded by")
       case .replacedRows: ("row is replaced by a later row for", "rows are replaced by later rows for")
       case .ignoredTag: ("value is ignored for", "values are ignored for")
-      case .unixSeconds: ("time lies in January 1970 in", "times lie in January 1970 in")
       case .keptType, .nullColumn: ("value is converted to a string for", "values are converted to strings for")
       case .keptPlaceholder: ("equal value is kept by", "equal values are kept by")
       default: ("value does not fit", "values do not fit")

@@ -51,7 +51,8 @@ extension RestFailure {
     case .violated(.rowSyntax): (0x0216, "Syntax error in SQL")
     case .violated(.timestampColumn): (0x0200, "Primary timestamp column should not be null")
     case .violated(.timestampValue): (0x0216, "Primary timestamp column should not be null")
-    case .violated(.timeRange): (0x060B, "Timestamp data out of range")
+    case .violated(.timeRange), .refused("expired-row"), .refused("unix-seconds"):
+      (0x060B, "Timestamp data out of range")
     case .violated(.valueLength): (0x2653, "Value too long for column/tag")
     case .violated(.deleteCondition): (0x2655, "The DELETE statement must only have a definite time window range")
     case .violated(.unambiguousColumn): (0x2604, "Column ambiguously defined")

@@ -19,18 +19,6 @@ extension SeriesSite {
     findNextExpiry()
   }
 
-  /// - Throws: `.unsupported` under the setting `portable`, for a row that is older than `keep`.
-  func requireUnexpired(_ part: InsertPart) throws {
-    guard part.database.retention.keepMilliseconds != nil, !isRepeating, site.settings.configuration.isPortable else {
-      return
-    }
-    let (column, first) = (part.rows.columns[0], part.database.firstTime(now: now))
-    let isExpired = withExtendedLifetime(column) {
-      UnsafeBufferPointer(start: column.pointer(Int64.self), count: column.count).contains { $0 < first }
-    }
-    if isExpired { throw ServerLimit.expiredRow.refusal(at: .none) }
-  }
-
   /// Lets queries see new rows that are too old for their database, and gives one notice for them.
   func noteExpiredRows(_ change: SeriesChange, in database: SeriesDatabase) {
     guard database.retention.keepMilliseconds != nil else { return }

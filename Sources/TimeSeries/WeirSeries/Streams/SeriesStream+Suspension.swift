@@ -71,7 +71,10 @@ extension SeriesStream {
   func handle(_ error: any Error, now: Int64) {
     let cause = ScriptError((error as? IncompleteState)?.cause ?? error, at: .none)
     if suspendIfFunctionIsMissing(cause, now: now) { return }
-    guard error is IncompleteState || cause.kind == .memory || cause.kind == .interrupted else { return fail(error) }
+    let wouldCut: Bool = cause.cause == .refused(Warning.cutString.rawValue)
+    guard error is IncompleteState || wouldCut || [.memory, .interrupted].contains(cause.kind) else {
+      return fail(error)
+    }
     let stopped = "its work went on after the statement had exceeded its time limit or was interrupted"
     suspend(because: cause.kind == .interrupted ? stopped : cause.text, now: now)
   }

@@ -294,6 +294,11 @@ final class StreamNetwork {
     readers[ObjectIdentifier(store)] != nil || virtualReaders.reads(store) || topicLogs.reads(store)
   }
 
+  /// Whether a stream reads a store, directly or through a virtual table.
+  func hasStreams(_ store: RowStore) -> Bool {
+    readers[ObjectIdentifier(store)]?.all.isEmpty == false || virtualReaders.reads(store)
+  }
+
   /// Whether a store has readers, and all of them are streams on the store itself.
   func isReadOnlyByStreams(_ store: RowStore) -> Bool {
     guard let known = readers[ObjectIdentifier(store)] else { return false }

@@ -181,11 +181,10 @@ final class StreamTarget: ReportingTarget {
   }
 
   private func noteLoss(_ fitted: Vector, of values: Vector, _ source: Int, in column: SeriesColumn) throws {
-    guard loss == nil else { return }
-    if try neededLength(of: values, source, in: column) != nil { return reportCut(in: column) }
-    guard fitted.hasNull, (0..<fitted.count).contains(where: { fitted.isNull(at: $0) && !values.isNull(at: $0) }) else {
-      return
-    }
+    if try neededLength(of: values, source, in: column) != nil { throw Self.refusedCut(in: column) }
+    guard loss == nil, fitted.hasNull,
+      (0..<fitted.count).contains(where: { fitted.isNull(at: $0) && !values.isNull(at: $0) })
+    else { return }
     reportRange(of: column)
   }
 
@@ -196,7 +195,13 @@ final class StreamTarget: ReportingTarget {
     isLossNew = true
   }
 
-  private func reportCut(in column: SeriesColumn) { report(Self.cutReason(column)) }
+  /// The error that suspends the stream. It has no hint, because the status shows only its text.
+  private static func refusedCut(in column: SeriesColumn) -> KernelError {
+    KernelError(
+      .value,
+      "a string is too long for `\(column.name)`, which is \(column.type.declaration); widen that with "
+        + "`alter stable`, or cut the string with `substr`", cause: .refused(Warning.cutString.rawValue))
+  }
 
   private func reportRange(of column: SeriesColumn) {
     report("a value is out of the range of `\(column.name)`, which is \(column.type.name): null was written")
@@ -383,7 +388,7 @@ final class StreamTarget: ReportingTarget {
     } else {
       guard !part.rows.isEmpty && part.placement != .replacingRemoved || part.createsChild else { return nil }
       guard !isTaken else { return lose(name) }
-      let values = try family.tags.enumerated().map { fitted(try tag($0, of: part.key, as: $1), for: $1) }
+      let values = try family.tags.enumerated().map { try fitted(try tag($0, of: part.key, as: $1), for: $1) }
       table = family.addChild(name, tags: values, created: now)
       family.database.add(table)
     }
@@ -414,12 +419,11 @@ final class StreamTarget: ReportingTarget {
     return value.converted(to: column.type.form, clock)
   }
 
-  private func fitted(_ value: Scalar, for column: SeriesColumn) -> Scalar {
+  private func fitted(_ value: Scalar, for column: SeriesColumn) throws -> Scalar {
     if case .text(let text) = value, !column.type.holds(text) {
       // The text of bytes or of a shape is longer than the value.
       if column.type.hasNormalForm, let whole = try? column.type.normalized(value) { return whole }
-      reportCut(in: column)
-      return .text(column.type.cut(text))
+      throw Self.refusedCut(in: column)
     }
     let fitted = column.type.fitted(value)
     if fitted.isNull, !value.isNull { reportRange(of: column) }

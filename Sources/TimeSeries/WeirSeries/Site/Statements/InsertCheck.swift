@@ -2,21 +2,16 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// Finds mistakes in the keys of the rows that one statement inserts: different rows with one key, and Unix times in a
-/// coarser unit than that of the database.
+/// Finds different rows with one key among those that one statement inserts.
 ///
 ///     try InsertCheck(zone: zone).report(parts)
 struct InsertCheck {
   /// The zone of the times in messages.
   let zone: TimeZone
 
-  /// The Unix seconds of the years 2010 to 2039.
-  private static let recentSeconds: Range<Int64> = 1_262_304_000..<2_208_988_800
-
   /// - Throws: `.value` when all warnings are errors.
   func report(_ parts: [InsertPart]) throws {
     guard LossReceiver.ofTask.value != nil else { return }
-    for part in parts where part.rows.count > 0 { try checkUnit(of: part) }
     guard parts.count > 1 else { return try checkKeys(of: parts) }
     var stores: [ObjectIdentifier: Int] = [:]
     var groups: [[InsertPart]] = []
@@ -30,23 +25,6 @@ struct InsertCheck {
       }
     }
     try groups.forEach(checkKeys)
-  }
-
-  private func checkUnit(of part: InsertPart) throws {
-    let times: Vector = part.rows.columns[0]
-    let step: Int64 = part.database.precision.unitsPerTick
-    let ends: (Int64, Int64) = (times.pointer(Int64.self)[0] / step, times.pointer(Int64.self)[times.count - 1] / step)
-    var perSecond: Int64 = 1
-    while perSecond < part.database.precision.ticksPerSecond {
-      if Self.recentSeconds.contains(ends.0 / perSecond), Self.recentSeconds.contains(ends.1 / perSecond) {
-        let factor: Int64 = part.database.precision.ticksPerSecond / perSecond
-        return try Loss(
-          .unixSeconds, count: times.count, target: "the column `\(part.columns[0].name)`", example: "\(ends.0)",
-          hint: "the database counts in \(part.database.precision.rawValue), so multiply Unix times by \(factor)"
-        ).report()
-      }
-      perSecond *= 1000
-    }
   }
 
   /// - Parameter parts: of one store.

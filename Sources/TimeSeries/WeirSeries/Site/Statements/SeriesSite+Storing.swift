@@ -27,7 +27,7 @@ extension SeriesSite {
       for part in parts { try requireInsert(of: part) }
       for part in parts { try part.store.requireReadable() }
       for part in parts { try part.requireKeys() }
-      for part in parts { try requireUnexpired(part) }
+      for part in parts { try requirePlausibleTimes(part) }
       if let part = parts.first(where: { $0.store.isVirtual }) {
         throw KernelError.virtualTable(JournalRows(part).path.name, "stores no rows")
       }
@@ -94,7 +94,7 @@ extension SeriesSite {
         let part = try lock.released { try checked(index) }
         try requireInsert(of: part)
         try part.requireKeys()
-        try requireUnexpired(part)
+        try requirePlausibleTimes(part)
         guard try lock.released({ try load.add(part) }) else { return nil }
       }
       try commit(load.effects)
@@ -118,6 +118,7 @@ extension SeriesSite {
     try requireNoCall()
     if store.isVirtual || hasRefusedDatabases || lifetimes.rule == .sinceLastChange { return false }
     guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
+    if Self.missingFactor(of: values[0].rawInteger, database.precision) != nil { return false }
     if database.retention.keepMilliseconds != nil {
       let first = network.firstRegularTime(of: store, in: database, now: now) ?? database.firstTime(now: now)
       guard values[0].rawInteger >= first else { return false }

@@ -32,7 +32,8 @@ extension StatementRun {
     }
   }
 
-  /// - Throws: `.value` for a column or tag that goes, or gets another name, while a stream reads it.
+  /// - Throws: `.value` for a column or tag that goes, or gets another name, while a stream reads it, and for one
+  ///   that goes while a topic does.
   private func requireUnused(_ alter: AlterTableStatement, _ found: SeriesSite.Found) throws {
     for change in alter.changes {
       let names: [Identifier] =
@@ -51,6 +52,10 @@ extension StatementRun {
         if let stream = site.network.streams.first(where: { $0.reads(name.seriesText, of: found) }) {
           throw KernelError(
             .value, "Stream must be dropped first: `\(stream.name)` reads `\(name.text)`", rule: .unusedByStreams)
+        }
+        switch change {
+        case .dropColumns, .dropTag: try site.requireNoTopic(reading: name.seriesText, of: found)
+        default: break
         }
       }
     }

@@ -3,10 +3,10 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-// TDengine refuses a change that takes something from a topic. Here a topic follows a new name, and a drop gives a
-// notice.
+// TDengine refuses a change that takes something from a topic. Here a topic follows a new name, and the drop of its
+// table gives a notice. Journals of earlier releases also have drops of the columns that it reads.
 extension SeriesSite {
-  /// A topic, its table, the names in its query (nil without one), and whether it delivers all columns.
+  /// A topic, its table, the names in its query (nil without one; `*` is one), and whether it is `as stable`.
   private typealias Reader = (index: Int, table: Found, words: Set<String>?, isWhole: Bool)
 
   /// The topics on the rows of a table or super table, or on those of one of its children.
@@ -26,19 +26,31 @@ extension SeriesSite {
         else { return nil }
         guard let query = create.query else { return (index, own, nil, true) }
         var words: Set<String> = []
-        var isWhole: Bool = create.topicSource != nil
         for expression in query.items.map(\.expression) + query.conditions {
           _ = expression.contains { part in
             if let name = part.tableName { words.insert(name.last.seriesText) }
             switch part.kind {
-            case .star, .starOf: isWhole = true
+            case .star where create.topicSource == nil, .starOf: words.insert("*")
             default: break
             }
             return false
           }
         }
-        return (index, own, words, isWhole)
+        return (index, own, words, create.topicSource != nil)
       }
+    }
+  }
+
+  /// A topic `as stable` follows the columns of its table, but for the tags in its condition.
+  /// - Throws: `.value` if the query of a topic reads a column or tag that is to be dropped.
+  func requireNoTopic(reading name: String, of table: Found) throws {
+    guard !isRepeating else { return }
+    for (index, _, words, _) in topics(reading: table) {
+      let own: String = try TopicNames(storedIn: topics[index].definition)[name]
+      guard words?.isDisjoint(with: [own, "*"]) == false else { continue }
+      throw KernelError(
+        .value, "Field used by topic: `\(topics[index].name)` reads `\(name)`",
+        hint: "run `drop topic \(topics[index].name)` first")
     }
   }
 
@@ -57,7 +69,7 @@ extension SeriesSite {
         continue
       }
       let isNamed: Bool = words?.contains(own) == true
-      if isNamed || isWhole, !isRepeating {
+      if isWhole, !isRepeating {
         tell("the topic `\(topics[index].name)` gets no more values of `\(old.name)`, which was dropped")
       }
       // A later column with the topic's name takes its place.
