@@ -67,13 +67,12 @@ EXAMPLES = [
     ("date-number", "select * from t where day > ?", [2018]),
     ("temporary-table", "create table notes (id int); insert into notes values (?)", [1]),
     ("replaced-rows", "insert into d.m values (?, ?) (?, ?)", [7, 1, 7, 2]),
-    ("unix-seconds", "insert into d.m values (?, ?)", [1714550520, 3]),
     ("null-comparison", "delete from t where price < ?", [0]),
     ("asof-key", "select * from aj(t, t, `ts`city) where id > ?", [0]),
     ("midnight-match", "select * from t where ts = ?", [dt.date(2024, 3, 15)]),
     ("midnight-match", "select * from d.m where ts = ?", [dt.date(2024, 3, 15)]),
     ("lost-rows", "append!(database('dfs://r', RANGE, [0, ?]).createPartitionedTable(t, `p, `id), t)", [2]),
-    ("metric-order", ENGINE.format("max(qty) as high, min(qty) as low"), [1000]),
+    ("metric-order", ENGINE.format("max(qty), min(qty)"), [1000]),
     ("late-rows", "e = " + ENGINE.format("min(qty), max(qty)") + "; append!(e, t[2 0])", [1000]),
     ("missing-return", "def f(a) { a * 2 }; f(?) + 1", [1]),
     ("json-key", "parseJsonTable(?, table([`heat] as name, [`INT] as type))", ['{"Heat": 1}']),
@@ -100,10 +99,10 @@ EXAMPLES = [
 ]
 # These need a restart, a cluster, a server, a million rows or an editor, and have their tests there.
 ELSEWHERE = "partial-checkpoint repeated-results local-engine fewer-columns join-backlog closure-copy"
-ELSEWHERE += " graph-cycle changed-state unfinished-window"
+ELSEWHERE += " graph-cycle changed-state"
 ELSEWHERE += " unrepeatable-step result-order result-loss edited-state source-gap"
 ELSEWHERE += " mixed-zones table-format row-count renamed-columns"
-ELSEWHERE += " window-alignment short-window waiting-rows idle-engine different-zones"
+ELSEWHERE += " short-window waiting-rows idle-engine different-zones"
 ELSEWHERE += " null-integer decimal-division table-case"
 ELSEWHERE += " taken-entries owed-entries missing-member"
 

@@ -1,4 +1,4 @@
-"""The warnings about the alignment of windows, spans of nanoseconds, waiting rows, and engines without rows."""
+"""The alignment of stored windows, and the warnings about short spans, waiting rows, and engines without rows."""
 
 from pathlib import Path
 
@@ -33,29 +33,7 @@ def daily(step: str, begin: str) -> str:
     return bars(step, f", sessionBegin={begin}, sessionEnd=15:00:00", "createDailyTimeSeriesEngine")
 
 
-GRAPH = """g = createStreamGraph("g")
-s = g.source("ticks", `time`sym`qty, [NANOTIMESTAMP, SYMBOL, INT]).{}.sink("bars")
-g.submit(); appendOrcaStreamTable("ticks", t)"""
 SECTION = 'e = createCrossSectionalEngine(`e, <sum(qty)>, t, out, `sym, "dataInterval", {}, false, `time).append!(t)'
-
-
-@pytest.mark.parametrize(
-    ("script", "offset"),
-    [
-        (NANOSECONDS + bars("5m"), "1m"),
-        (MILLISECONDS + bars("4H"), "1H"),
-        (MILLISECONDS + bars("1d"), "5H"),
-        (MILLISECONDS + bars("2d"), "5H"),
-        (MILLISECONDS + daily("4H", "05:30:00"), "1H"),
-        (NANOSECONDS + bars("5m", function="createDailyTimeSeriesEngine"), "1m"),
-        (NANOSECONDS + SECTION.format("5m"), "1m"),
-        (NANOSECONDS + GRAPH.format("timeSeriesEngine(5m, 5m, <sum(qty)>, `time)"), "1m"),
-        (NANOSECONDS + GRAPH.format("anomalyDetectionEngine(<sum(qty) > 1>, `time, windowSize=5m, step=5m)"), "1m"),
-    ],
-)
-def test_windows_beside_the_clock_give_a_warning(tmp_path: Path, script: str, offset: str) -> None:
-    [line] = warnings(tmp_path, script)
-    assert f"begin {offset} after" in line and "`alignToClock=true`" in line and line.endswith("[window-alignment]")
 
 
 @pytest.mark.parametrize(
@@ -84,10 +62,19 @@ def test_a_snapshot_resumes_only_with_its_alignment(tmp_path: Path) -> None:
     saved = ', snapshotDir=".", snapshotIntervalInMsgCount=1'
     aligned = bars("5m", saved + ", alignToClock=true") + "print(concat(string(minute(out.time)), ' '))"
     assert weir(tmp_path, NANOSECONDS + "t = t[0:4]\n" + aligned).stdout == "05:05m\n"
-    refused = weir(tmp_path, NANOSECONDS + "t = t[4:12]\n" + bars("5m", saved))
+    refused = weir(tmp_path, NANOSECONDS + "t = t[4:12]\n" + bars("5m", saved + ", alignToClock=false"))
     assert refused.returncode == 1 and "The snapshot of 'e' has the states of other" in refused.stderr
     resumed = weir(tmp_path, NANOSECONDS + "t = t[4:12]\n" + aligned + "; print(out.total)")
     assert (resumed.stdout, resumed.stderr) == ("05:10m 05:15m\n[15,24]\n", "")
+
+
+@pytest.mark.parametrize(("first", "ends"), [("", "05:10m 05:15m"), (", alignToClock=false", "05:11m 05:16m")])
+def test_a_snapshot_keeps_its_alignment(tmp_path: Path, first: str, ends: str) -> None:
+    saved = ', snapshotDir=".", snapshotIntervalInMsgCount=1'
+    assert weir(tmp_path, NANOSECONDS + "t = t[0:4]\n" + bars("5m", saved + first)).returncode == 0
+    for rows, expected in zip(["4:7", "7:12"], ends.split(), strict=True):
+        resumed = weir(tmp_path, NANOSECONDS + f"t = t[{rows}]\n" + bars("5m", saved) + "print(minute(out.time[0]))")
+        assert (resumed.stdout, resumed.stderr) == (expected + "\n", "")
 
 
 @pytest.mark.parametrize(
@@ -233,7 +220,6 @@ def test_the_end_of_a_script_names_an_engine_without_rows(tmp_path: Path, script
 @pytest.mark.parametrize(
     ("script", "kind"),
     [
-        (NANOSECONDS + bars("5m"), "window-alignment"),
         (NANOSECONDS + "bar(t.time, 60)", "nanosecond-span"),
         (MILLISECONDS + bars("60"), "short-window"),
         (ASOF % "" + NO_QUOTES, "waiting-rows"),

@@ -50,6 +50,24 @@ def test_a_stored_graph_resumes(tmp_path: Path, sample: str, start: str) -> None
     assert "warning" not in messages and "snapshot" not in messages
 
 
+@pytest.mark.parametrize("start", ['startStreamGraph("bars")', 'bars().submit({"enable": true})'])
+def test_a_stored_graph_keeps_its_alignment(tmp_path: Path, start: str) -> None:
+    unpack(tmp_path, "refused10.tar.gz")
+    script = (SAMPLES / "refused.dos").read_text() + f"{start}; feed(240 300, 4.0 8)\n"
+    script += "exec concat(string(minute(time)) + ' ' + string(total)) from orca_table.totals"
+    assert run(tmp_path, script)[0] == "05:06m 7"
+
+
+def test_a_stored_graph_starts_with_steps_that_are_refused_in_a_new_one(tmp_path: Path) -> None:
+    unpack(tmp_path, "refused10.tar.gz")
+    functions = (SAMPLES / "refused.dos").read_text()
+    assert "needs more than one row" in attempt(tmp_path, functions + 'mixed().submit({"enable": true})').stderr
+    script = (
+        'startStreamGraph("mixed"); feed(2 3, NULL 200.0)\n[(exec v from orca_table.filled), size(orca_table.quotes)]'
+    )
+    assert run(tmp_path, functions + script)[0] == "([1,2,00F,200],8)"
+
+
 def test_a_branch_is_added_to_a_graph_of_the_former_release(tmp_path: Path) -> None:
     """It comes first, and differs only in its function from one that writes to the same table."""
     branch = """ticks.map(t -> select id + 100 as id, sym, v from t).parallelize(`sym, copies)
@@ -150,8 +168,9 @@ def test_a_graph_starts_again_after_added_metrics(tmp_path: Path) -> None:
         e = createTimeSeriesEngine(`e, 60, 60, <sum(v)>, bars, bars, `time, updateTime=0)"""
     ],
 )
-def test_a_keyed_table_of_unfinished_windows_gets_a_warning(tmp_path: Path, script: str) -> None:
-    assert "[unfinished-window]" in run(tmp_path, script, "--warnings-as-errors")[1]
+def test_a_keyed_table_of_unfinished_windows_is_refused(tmp_path: Path, script: str) -> None:
+    done = attempt(tmp_path, script)
+    assert done.returncode == 1 and "would keep only the first, unfinished result" in done.stderr
 
 
 def test_an_engine_by_hand_resumes_with_a_warning_about_other_arguments(tmp_path: Path) -> None:

@@ -86,7 +86,6 @@ package enum Warning: String, CaseIterable, Sendable {
   case renamedColumns = "renamed-columns"
   case missedLabels = "missed-labels"
   case matrixIndex = "matrix-index"
-  case windowAlignment = "window-alignment"
   case nanosecondSpan = "nanosecond-span"
   case shortWindow = "short-window"
   case waitingRows = "waiting-rows"

@@ -1,4 +1,5 @@
 import WeirRuntime
+import WeirStreams
 import WeirTables
 
 /// The steps of a graph, each after its inputs, and the variables that their metacode names.
@@ -77,6 +78,26 @@ struct GraphDefinition {
       guard let value = session.globals.value(name) else { continue }
       // A value that cannot leave its session may only share its name with a column. Otherwise the metric fails.
       do { variables.append(try GraphArgument(name, value, in: session)) } catch { try session.checkCancellation() }
+    }
+  }
+
+  /// Writes the default of `alignToClock` into the steps, so that a stored graph keeps its alignment. A step that
+  /// replaces one of the same length keeps the alignment of that one.
+  mutating func alignWindows(like former: GraphDefinition?, in session: SessionContext) throws {
+    let parameter: String = ClockAlignment.parameter
+    func argument(_ name: String, of step: GraphStep) throws -> EmbeddedValue? {
+      try step.arguments.first { $0.name == name }?.value(in: session)
+    }
+    for (index, step) in steps.enumerated() where step.method.parameters.contains(parameter) {
+      guard try argument(parameter, of: step) == nil,
+        let length = try ClockAlignment.defaultStep({ try argument($0, of: step) })
+      else { continue }
+      let alike: [GraphStep] = try (former?.steps ?? []).filter { other in
+        try other.method === step.method && ClockAlignment.defaultStep { try argument($0, of: other) } == length
+      }
+      let replaced: GraphStep? = alike.first { $0.number == step.number } ?? alike.first
+      guard try replaced.map({ try argument(parameter, of: $0)?.cell.isTrue == true }) != false else { continue }
+      steps[index].arguments.append(try GraphArgument(parameter, .bool(true), in: session))
     }
   }
 

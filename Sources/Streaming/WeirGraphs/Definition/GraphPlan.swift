@@ -182,11 +182,11 @@ final class GraphPlan {
 
   // MARK: Steps
 
-  /// Warns of windows whose first, unfinished results would stay in a keyed table.
-  func checkUpdates(_ origin: WarningOrigin) throws {
+  /// Refuses windows whose first, unfinished results would stay in a keyed table.
+  func checkUpdates() throws {
     for (index, step) in definition.steps.enumerated() where values[index]["updateTime"]?.cell.isNull == false {
       guard let table = definition.keyedTables(after: index).first else { continue }
-      try origin.warnOfUnfinishedWindows(of: "\(definition.name), \(step.title),", in: table.name)
+      throw KernelError.unfinishedWindows(of: "\(definition.name), \(step.title),", in: table.name)
     }
   }
 

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirStreams
 import WeirTables
@@ -140,6 +141,7 @@ final class GraphBoard: SiteService, Sendable {
           .name, "the stream graph \(given.name) already exists",
           hint: "stop it to submit a changed one with its checkpoint, or drop it to start afresh")
       }
+      try definition.alignWindows(like: former?.isDestroyed == false ? former?.record.definition : nil, in: session)
       let now: Int = Int(session.host.clock.localNanoseconds() / 1_000_000)
       var record: GraphRecord = GraphRecord(
         owner: try GraphOwner(of: session), definition: definition, settings: settings, created: now)
@@ -193,7 +195,8 @@ final class GraphBoard: SiteService, Sendable {
     for attempt in attempts {
       let start: GraphStart = try GraphStart(given, replacing: former, by: occasion, for: caller)
       start.attempt = attempt
-      do { return put(try start.perform(origin)) } catch {
+      func perform() throws -> GraphEntry { try start.perform(origin) }
+      do { return put(try occasion == .submission ? perform() : StoredDefinition.starting(perform)) } catch {
         guard attempt != .allColumnsWithLoss, start.hasReadNewColumns() else { throw error }
       }
     }

@@ -243,7 +243,7 @@ final class GraphStart {
     self.wiring = wiring
     try wiring.openTables(growing: growingOutputs())
     let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
-    if occasion == .submission { try plan.checkUpdates(origin) }
+    if occasion == .submission { try plan.checkUpdates() }
     try checkSemantics(origin)
     let change: GraphChange? = try planChange(plan, origin)
     guard mayAdaptColumns || !plan.definition.steps.contains(where: plan.ignoresColumns) else {

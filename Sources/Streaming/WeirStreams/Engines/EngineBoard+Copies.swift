@@ -62,7 +62,10 @@ extension StreamEngine {
 
   /// Whether a script that creates such an engine gets this one, which the group has created before it.
   func isClaimed(by new: EngineRecipe, signature: [String]) -> Bool {
-    guard let own = recipe, !own.creation.isOver, own.accepts(new), signature == self.signature else { return false }
+    // The recipe has the given alignment, and the signature that of the snapshot.
+    guard let own = recipe, !own.creation.isOver, own.accepts(new),
+      signature.filter({ $0 != ClockAlignment.parameter }) == self.signature.filter({ $0 != ClockAlignment.parameter })
+    else { return false }
     return isInherited.exchange(false, ordering: .relaxed)
   }
 

@@ -8,7 +8,7 @@ extension StreamCatalog {
       "createCrossSectionalEngine(name, [metrics], dummyTable, [outputTable], keyColumn, [triggeringPattern='perBatch'], [triggeringInterval=1000], "
         + "[useSystemTime], [timeColumn], [lastBatchOnly=false], [contextByColumn], [snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], "
         + "[outputElapsedMicroseconds=false], [roundTime=true], [keyFilter], [updatedContextGroupsOnly=false], "
-        + "[alignToClock=false])",
+        + "[alignToClock])",
       aliases: ["createCrossSectionalAggregator"]
     ) { call in
       let shape = try call.shape("dummyTable")

@@ -38,7 +38,6 @@ extension Call {
     let checks: EngineChecks = EngineChecks(type: type)
     if let join = core as? any WaitingJoin, join.mayStall { checks.join = join }
     guard core.windowFacts != nil else { return checks.isDone ? nil : checks }
-    if !isGiven("sessionBegin") { checks.clockPeriod = try clockPeriod(of: type) }
     for parameter in ["windowSize", "sessionGap"] where type.nanosecondsPerUnit == 1_000_000 && isGiven(parameter) {
       let value: Cell = self[index(of: parameter)].copy()
       var length: Int64 = 0
@@ -52,21 +51,4 @@ extension Call {
     }
     return checks.isDone ? nil : checks
   }
-
-  /// The length whose multiples a user expects as the starts of windows: the step if it divides a day, and a day for a
-  /// step of several. Nil for any other step, if the call has chosen with `alignToClock`, and for numbers, with which
-  /// scripts expect the windows of DolphinDB.
-  func clockPeriod(of type: ElementType) throws -> Int64? {
-    let parameter: String = hasParameter("step") ? "step" : "triggeringInterval"
-    guard hasParameter("alignToClock"), !isGiven("alignToClock"), isGiven(parameter), type.nanosecondsPerUnit > 0,
-      [parameter, "windowSize"].contains(where: { isGiven($0) && self[index(of: $0)].elementType == .duration })
-    else { return nil }
-    let (step, day): (Int64, Int64) = (try length(parameter, of: type), type.unitsPerDay)
-    return day % step == 0 ? step : step % day == 0 ? day : nil
-  }
-}
-
-extension ElementType {
-  /// - Precondition: its unit has a fixed length.
-  fileprivate var unitsPerDay: Int64 { TemporalConversion.nanosecondsPerDay / nanosecondsPerUnit }
 }

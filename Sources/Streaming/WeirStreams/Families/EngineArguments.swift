@@ -48,10 +48,12 @@ extension Call {
     try definition.snapshots?.noteValues(of: self, over: inputs)
     if recipe == nil { definition.callTexts = EngineRecipe.definition(of: self, with: definition.snapshots) }
     if definition.snapshots != nil || kind.isSavedWithPipeline {
-      definition.fingerprint = try fingerprint(kind, inputs, metrics: metrics)
+      definition.fingerprint = try aligned(like: definition.snapshots) {
+        try $0.fingerprint(kind, inputs, metrics: metrics)
+      }
     }
     let made = try session.following(definition.snapshots?.rules ?? session.legacy) {
-      try TrialRun.silently { try core(self) }
+      try TrialRun.silently { try aligned(like: definition.snapshots, core) }
     }
     definition.checks = try inputs.first.flatMap { try checks(of: made, kind, over: $0, at: span) }
     if isGiven("dummyTable") { definition.dummyTable = self[index(of: "dummyTable")].table.map(DummyTable.init) }
@@ -60,7 +62,7 @@ extension Call {
     if isGiven("updateTime"), EngineRequest.of(name) == nil, let table = output.target?.cell.table,
       table.kind.isStream, table.key != nil
     {
-      try origin.warnOfUnfinishedWindows(of: "the engine `\(name)`", in: "its keyed stream table")
+      throw KernelError.unfinishedWindows(of: "the engine `\(name)`", in: "its keyed stream table")
     }
     try board.add(engine)
     try recipe?.register(as: name, in: session)
@@ -222,11 +224,12 @@ extension Call {
   }
 }
 
-extension WarningOrigin {
-  /// Warns that a keyed stream table drops all results of a window but the first, which `updateTime` writes early.
-  package func warnOfUnfinishedWindows(of engine: String, in table: String) throws {
-    try warn(
-      .unfinishedWindow, "\(engine) has `updateTime`, but \(table) keeps only the first, unfinished result of a window",
-      hint: "leave out `updateTime`, or write to a table without a key, or to one that replaces rows by their key")
+extension KernelError {
+  /// A keyed stream table would drop all results of a window but the first, which `updateTime` writes early.
+  package static func unfinishedWindows(of engine: String, in table: String) -> KernelError {
+    KernelError(
+      refusing: .unfinishedWindow,
+      "\(engine) has `updateTime`, but \(table) would keep only the first, unfinished result of a window",
+      spelling: "leave out `updateTime`, or write to a table without a key, or to one that replaces rows by their key")
   }
 }

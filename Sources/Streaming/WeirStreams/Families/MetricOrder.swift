@@ -1,4 +1,5 @@
 import WeirQueries
+import WeirRunning
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -10,7 +11,8 @@ import WeirTables
 private struct MetricWords {
   let text: String
   let span: SourceSpan
-  /// The words of the alias, or of the column that the metric is; empty for neither.
+  /// The alias, or the column that the metric is; empty for neither.
+  let ownName: String
   private let name: [String]
   private let functions: [String]
   private let operands: Set<String>
@@ -28,7 +30,8 @@ private struct MetricWords {
     text = alias ?? TreePrinter.metacode.text(item.expression)
     span = item.expression.span
     let column: String = if case .name(let word) = item.expression.kind { word.text } else { "" }
-    name = Self.words(alias ?? column)
+    ownName = alias ?? column
+    name = Self.words(ownName)
     functions = names.calledNames.map { ["firstNot": "first", "lastNot": "last"][$0] ?? $0.lowercased() }
     operands = Set(names.operandNames.flatMap(Self.words) + name)
   }
@@ -62,7 +65,7 @@ extension Call {
   /// Bounds the time for engines with thousands of metrics.
   private static var comparedMetricsMax: Int { 100 }
 
-  /// Warns of a metric that seems to go to the wrong output column.
+  /// Refuses metrics that have the names of other output columns, and warns of one that only seems to be misplaced.
   /// - Parameters:
   ///   - names: the output columns. The last ones get the metrics.
   ///   - count: the number of result columns that the metrics give; nil when it is unknown.
@@ -70,10 +73,14 @@ extension Call {
     let metrics = parameters.flatMap { Self.items(self[index(of: $0)]) }.flatMap { item in
       (item.aliases.isEmpty ? [nil] : item.aliases.map { $0.text }).map { MetricWords(item, alias: $0) }
     }
-    guard metrics.count == count ?? metrics.count, metrics.count <= min(names.count, Self.comparedMetricsMax) else {
-      return
-    }
+    guard metrics.count == count ?? metrics.count, metrics.count <= names.count else { return }
     let names = Array(names.suffix(metrics.count))
+    if let (name, target) = ResultCheck.swappedColumn(of: metrics.map(\.ownName), in: names) {
+      throw KernelError(
+        refusing: .metricOrder, "the metric `\(name)` would go into the column `\(target)`",
+        spelling: "metrics fill the output by position, so list them in its order, or name them after it with `as`")
+    }
+    guard metrics.count <= Self.comparedMetricsMax else { return }
     let columns = names.map(MetricWords.words)
     let fits = metrics.map { columns.map($0.fit) }
     // For each metric, the column that fits it better than its own, and better than the metric that goes there.
@@ -103,7 +110,8 @@ extension Call {
   func checkOutputOrder(
     of core: any EngineCore, metrics: [String], timing: EngineOutput.Timing, at span: SourceSpan
   ) throws {
-    guard isGiven("outputTable"), let output = self[index(of: "outputTable")].rowTarget else { return }
+    guard !StoredDefinition.isStarting, isGiven("outputTable"), let output = self[index(of: "outputTable")].rowTarget
+    else { return }
     let names = Array(try output.columnShape().names.dropLast(timing == .elapsedAndRowsLast ? 2 : 0))
     try checkMetricOrder(metrics, into: names, count: core.resultColumns.count - core.leadingColumnCount, at: span)
     guard isGiven("keyColumn"), let keys = try self[index(of: "keyColumn")].vector?.literals() else { return }

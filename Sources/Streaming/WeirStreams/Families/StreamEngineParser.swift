@@ -9,11 +9,13 @@ extension StreamCatalog {
         + "[snapshotIntervalInMsgCount], [raftGroup], [filter], [keepOrder], [keyPurgeFilter], [keyPurgeFreqInSecond], [triggeringPattern='perBatch'], "
         + "[triggeringInterval=1000], [lastBatchOnly=false], [contextByColumn], [updateTime], [useWindowStartTime=false], [roundTime=true], "
         + "[forceTriggerTime], [sessionBegin], [sessionEnd], [mergeSessionEnd=false], [closed='left'], [fill='none'], [garbageSize], "
-        + "[forceTriggerSessionEndTime], [keyPurgeFreqInSec=-1], [alignToClock=false])"
+        + "[forceTriggerSessionEndTime], [keyPurgeFreqInSec=-1], [alignToClock])"
     ) { call in
       let snapshots = try call.snapshots(of: try call.engineName() + "0")
       return try call.session.following(snapshots?.rules ?? call.session.legacy) {
-        try TrialRun.silently { try EnginePipeline(call) }.make(call, snapshots: snapshots)
+        try call.aligned(like: snapshots) { call in
+          try TrialRun.silently { try EnginePipeline(call) }.make(call, snapshots: snapshots)
+        }
       }
     }
   ]

@@ -9,8 +9,6 @@ struct WindowDefinition {
   let sizes: [Int64]
   private(set) var rules: StepWindows.Rules
   private(set) var core = WindowCore.Definition()
-  /// The distance from the clock of windows that begin neither with it nor with their session; nil for none.
-  private(set) var sessionOffset: Int64?
 
   /// The type that times are computed in.
   var type: ElementType { times?.type ?? .timestamp }
@@ -136,7 +134,7 @@ struct WindowDefinition {
     let followsClock: Bool = try call.flag("alignToClock")
     if !gridRules.mergesLast || followsClock { gridRules.alignment = try WindowDefinition.alignment(step, type, call) }
     gridRules.showsUncutEnds = try followsClock && call.flag("useWindowStartTime")
-    try checkAlignment(of: day.chains(glued: glued), dayStart: day.start, gridRules.alignment, call)
+    if followsClock { try checkAlignment(of: day.chains(glued: glued), call) }
     let grid = DailyGrid(
       day.chains(glued: glued), dayStart: day.start, unitsPerDay: unitsPerDay, span: rules.spans.max() ?? 1, gridRules)
     rules.grid = { _ in grid }
@@ -151,21 +149,8 @@ struct WindowDefinition {
     }
   }
 
-  /// Refuses sessions whose windows cannot obey `alignToClock`. Without it, windows that begin with their session are
-  /// as good as those of the clock.
-  private mutating func checkAlignment(
-    of chains: [DailyGrid.Chain], dayStart: Int64, _ alignment: Int64, _ call: borrowing Call
-  ) throws {
-    guard try call.flag("alignToClock") else {
-      guard let period = try call.clockPeriod(of: type), period == step else { return }
-      for chain in chains {
-        let begin: Int64 = dayStart + chain.parts[0].lowerBound
-        let origin: Int64 = TimeGrid(step: alignment).start(before: begin)
-        guard (begin - origin) % step != 0, origin % step != 0 else { continue }
-        sessionOffset = TemporalConversion.floorModulo(origin, step)
-      }
-      return
-    }
+  /// Refuses sessions whose windows cannot obey `alignToClock`.
+  private func checkAlignment(of chains: [DailyGrid.Chain], _ call: borrowing Call) throws {
     let place: Int = call.index(of: "alignToClock")
     // The sessions of each day have the same windows.
     guard (TemporalConversion.nanosecondsPerDay / type.nanosecondsPerUnit) % step == 0 else {

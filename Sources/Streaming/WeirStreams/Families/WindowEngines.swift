@@ -10,7 +10,7 @@ extension StreamCatalog {
       "createTimeSeriesEngine(name, windowSize, step, metrics, dummyTable, outputTable, [timeColumn], [useSystemTime=false], [keyColumn], "
         + "[garbageSize=50000], [updateTime], [useWindowStartTime=false], [roundTime=true], [snapshotDir], [snapshotIntervalInMsgCount], [fill='none'], "
         + "[forceTriggerTime], [raftGroup], [keyPurgeFreqInSec=-1], [closed='left'], [outputElapsedMicroseconds=false], [subWindow], [parallelism=1], "
-        + "[acceptedDelay=0], [outputHandler], [msgAsTable=false], [alignToClock=false])",
+        + "[acceptedDelay=0], [outputHandler], [msgAsTable=false], [alignToClock])",
       aliases: ["createTimeSeriesAggregator"]
     ) { call in
       let shape = try call.shape("dummyTable")
@@ -34,24 +34,18 @@ extension StreamCatalog {
         + "[updateTime], [useWindowStartTime], [roundTime=true], [snapshotDir], [snapshotIntervalInMsgCount], [fill='none'], [sessionBegin], [sessionEnd], "
         + "[mergeSessionEnd=false], [forceTriggerTime], [raftGroup], [forceTriggerSessionEndTime], [keyPurgeFreqInSec], [closed='left'], "
         + "[outputElapsedMicroseconds=false], [subWindow], [parallelism=1], [acceptedDelay=0], [outputHandler], [msgAsTable=false], [keyPurgeDaily=true], "
-        + "[mergeLastWindow=false], [mergeSession], [alignToClock=false])"
+        + "[mergeLastWindow=false], [mergeSession], [alignToClock])"
     ) { call in
       let shape = try call.shape("dummyTable")
-      let span: SourceSpan = call.span
       return try call.makeEngine(.dailyTimeSeries, [shape], timing: .elapsed) { call in
         var definition = try WindowDefinition(call, over: shape)
         try definition.readSessions(call)
-        let name: String = try call.engineName()
-        if let offset = definition.sessionOffset, EngineRequest.of(name)?.isTrial != true {
-          let warning: EngineWarning = .misaligned(offset: offset, of: definition.type)
-          try call.session.warn(warning.kind, at: span, warning.text(of: name), hint: warning.hint)
-        }
         return try windowCore(call, definition, shape)
       }
     },
     Builtin(
       "createAnomalyDetectionEngine(name, metrics, dummyTable, outputTable, timeColumn, [keyColumn], [windowSize], [step], [garbageSize=2000], [roundTime=true], "
-        + "[snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], [anomalyDescription], [alignToClock=false])"
+        + "[snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], [anomalyDescription], [alignToClock])"
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.anomalyDetection, [shape]) { call in try anomalyCore(call, shape) }

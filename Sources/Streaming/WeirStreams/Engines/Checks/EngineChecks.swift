@@ -17,8 +17,6 @@ struct EngineWarning {
 
 /// The facts about the windows of a core that `EngineChecks` judges.
 struct WindowFacts {
-  /// The start of some window; nil before the first row, and for windows without a step.
-  var origin: Int64?
   /// The rows whose distance from the previous row of their key is known. Others have shared its window.
   var measuredRowCount: Int = 0
   /// The smallest of these distances.
@@ -30,8 +28,6 @@ struct WindowFacts {
 ///
 ///     if let warning = checks.next(of: core, rowCount: rowCount, isFinal: false) { … }
 final class EngineChecks {
-  /// The length of which the start of each window should be a multiple; nil if it need not be one.
-  var clockPeriod: Int64?
   /// An argument in milliseconds that may have been meant in seconds.
   var shortWindow: (parameter: String, length: Int64)?
   /// The core, if it is a join that may keep rows for ever.
@@ -44,7 +40,7 @@ final class EngineChecks {
   /// - Parameter type: that of the times.
   init(type: ElementType) { self.type = type }
 
-  var isDone: Bool { clockPeriod == nil && shortWindow == nil && join == nil }
+  var isDone: Bool { shortWindow == nil && join == nil }
 
   /// - Parameters:
   ///   - rowCount: of all batches so far.
@@ -54,13 +50,7 @@ final class EngineChecks {
       join = nil
       return warning
     }
-    guard clockPeriod != nil || shortWindow != nil, let facts = core.windowFacts else { return nil }
-    if let origin = facts.origin, let period = clockPeriod.take(),
-      case let offset = TemporalConversion.floorModulo(origin, period), offset != 0
-    {
-      return .misaligned(offset: offset, of: type)
-    }
-    guard let (parameter, length) = shortWindow else { return nil }
+    guard let (parameter, length) = shortWindow, let facts = core.windowFacts else { return nil }
     guard facts.measuredRowCount == rowCount, facts.gapMin >= length else {
       shortWindow = nil
       return nil
@@ -80,15 +70,6 @@ final class EngineChecks {
 }
 
 extension EngineWarning {
-  /// - Parameter offset: the distance of the windows from those of the clock, in units of `type`.
-  static func misaligned(offset: Int64, of type: ElementType) -> EngineWarning {
-    EngineWarning(
-      kind: .windowAlignment,
-      predicate: "has windows that do not follow the clock: they begin "
-        + "\(lengthText(offset, of: type)) after those of `bar`",
-      hint: "pass `alignToClock=true`, or `alignToClock=false` to keep them")
-  }
-
   /// A length of time as a duration in its largest whole unit, such as `90m`.
   static func lengthText(_ length: Int64, of type: ElementType) -> String {
     guard type.nanosecondsPerUnit > 0 else { return "\(length)M" }

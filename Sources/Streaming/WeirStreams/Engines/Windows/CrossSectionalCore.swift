@@ -51,7 +51,6 @@ final class CrossSectionalCore: SavedCore {
     resultColumns = [try WindowTimes.column([], definition.times?.type ?? .timestamp)] + samples
   }
 
-  var windowFacts: WindowFacts? { WindowFacts(origin: state.grid?.start(of: 0)) }
   var leadingColumnCount: Int { 1 + definition.contextColumns.count }
   var groupCount: Int { section.rows.rowCount }
   var readableRows: TableSnapshot? { section.rows }

@@ -44,7 +44,6 @@ final class StepWindows: GroupWindows {
   private func makeGrid(from time: Int64) {
     grid = EngineGrid(rules.grid(time))
     (firstTime, hasGrid) = (time, true)
-    facts.origin = grid.start(of: 0)
   }
 
   override func encode(into writer: inout StateWriter) throws {
