@@ -168,11 +168,12 @@ def test_ctrl_c_in_a_producer(producer, send):
     assert signal.signal(signal.SIGINT, inherited) is signal.default_int_handler
 
 
-def test_append_takes_a_name_in_backquotes(capsys):
+def test_append_takes_a_name_in_backquotes():
     with weir.connect() as s:
         s.run("create database d; create table d.`Pump1` (ts timestamp, v bigint)")
         s.run("create table d.pump1 (ts timestamp, v bigint)")
         assert s.append("d.`Pump1`", batch(0, 2).select(["ts", "v"])) == 2
-        assert s.append("d.Pump1", batch(0, 1).select(["ts", "v"])) == 1
-        assert capsys.readouterr().err.count("[table-case]") == 1
+        with pytest.raises(weir.Error, match="small letters"):
+            s.append("d.Pump1", batch(0, 1).select(["ts", "v"]))
+        assert s.append("d.pump1", batch(0, 1).select(["ts", "v"])) == 1
         assert [s.run(f"exec count(*) from d.`{name}`") for name in ("Pump1", "pump1")] == [2, 1]

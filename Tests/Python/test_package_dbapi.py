@@ -204,13 +204,23 @@ def test_a_warning_can_be_an_error(plain):
     plain.execute("t = table(1 as a, 2 as b)")
     with warnings.catch_warnings(), pytest.raises(dbapi.Warning) as caught:
         warnings.simplefilter("error")
-        plain.execute("insert into t select b, a from t")
+        plain.execute("insert into t select b, 3 as c from t")
     assert caught.value.name == "column-order"
 
 
-def test_a_table_that_is_not_stored_gets_a_warning(tmp_path):
-    with dbapi.connect(tmp_path) as connection, pytest.warns(dbapi.Warning, match="`t` is in memory"):
-        connection.execute("drop table if exists t; create table t (a int)")
+def test_a_table_is_stored_in_the_directory(tmp_path):
+    with dbapi.connect(tmp_path) as connection, dbapi.connect(tmp_path) as other:
+        connection.execute("drop table if exists t; create table t (a int, b double); insert into t values (1, 2)")
+        connection.execute("create table gone (a int); create local temporary table own (a int)")
+        connection.executemany("insert into t values (?, ?)", [(2, 0.5), (3, None)])
+        other.execute("update t set b = ? where a = ?", [7, 3])
+        other.execute("drop table gone")
+    with dbapi.connect(tmp_path) as connection:
+        connection.execute("create table if not exists t (a int)")
+        assert connection.execute("select * from t").fetchall() == [(1, 2), (2, 0.5), (3, 7)]
+        for statement in ["create table t (a int)", "select * from gone", "select * from own"]:
+            with pytest.raises(dbapi.Error):
+                connection.execute(statement)
 
 
 def test_rollback_passes_after_any_query_of_built_ins(db):

@@ -53,12 +53,12 @@ def test_declared_types(s):
         (lambda n: n % 10, "n", "rounded-integers"),
     ],
 )
-def test_doubtful_results_warn_once(s, function, column, name):
+def test_doubtful_results_are_refused(s, function, column, name):
     s.register("f", function)
-    with pytest.warns(weir.Warning) as caught:
-        for _ in range(2):
-            assert len(s.sql(f"select x, f({column}) as y from u")) == 2
-    assert [(each.message.name, each.filename) for each in caught] == [(name, __file__)]
+    for _ in range(2):
+        with pytest.raises(weir.Error) as caught:
+            s.sql(f"select x, f({column}) as y from u")
+        assert caught.value.cause == name
 
 
 def test_intended_results_do_not_warn(s):

@@ -93,14 +93,25 @@ def test_a_number_of_days_on_timestamps_warns(s):
         assert [each.message.name for each in caught] == ["dates-as-timestamps"]
 
 
-def test_habits_of_other_drivers_warn(s, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
+def test_habits_of_other_drivers_are_refused(s):
     frame = pd.DataFrame({"a": [1], "b": [2]})
-    with pytest.warns(weir.Warning) as caught, s.session() as child:
-        child["t"] = frame
-        child.sql("delete from frame where a = 1")
-        child.sql("insert into t values (?, ?)", [(1, 2), (3, 4)])
-    assert [each.message.name for each in caught] == ["frame-copy", "lists-as-columns"]
+    s["t"] = frame
+    for statement, values, cause in [
+        ("delete from frame where a = 1", [], "frame-copy"),
+        ("insert into t values (?, ?)", [(1, 2), (3, 4)], "lists-as-columns"),
+        ("insert into t select b, a from t", [], "column-order"),
+    ]:
+        with pytest.raises(weir.Error) as caught:
+            s.sql(statement, values)
+        assert caught.value.cause == cause
+    assert s.run("size(t)") == 1
+
+
+def test_the_memory_home_is_temporary(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with weir.connect(":memory:") as session:
+        session.run('db = database("dfs://d", VALUE, 1 2)')
+    assert list(tmp_path.iterdir()) == []
 
 
 def test_a_cell_with_an_engine_runs_again(s):

@@ -92,7 +92,7 @@ def test_an_inserted_query_of_parameters_keeps_them():
     with weir.connect(timezone="Asia/Shanghai") as session:
         session.run("create database f precision 'us'; create table f.t (ts timestamp, w varchar(4))")
         session.sql("insert into f.t select ?, ?", [time, ""])
-        session.sql("insert into f.t select ?, ?", [[1, 2], ["a", "b"]])
+        session.sql("insert into f.t select $ts, $w", {"ts": [1, 2], "w": ["a", "b"]})
         rows = session.run("select cast(ts as bigint), w from f.t").fetchall()
         assert rows == [(1, "a"), (2, "b"), (1704067200000100, "")]
 

@@ -121,15 +121,14 @@ import WeirFoundation
     try session.execute("create table d.pump1 (ts timestamp, v int)")
     try append(4, to: "D.PUMP1")
     #expect(notices.take().isEmpty)
-    try append(5, to: "d.Pump1")
-    #expect(notices.take().map { $0.hasSuffix("[table-case]") } == [true])
+    expectError(.value) { try append(5, to: "d.Pump1") }
     try session.execute("use d")
     try append(6, to: "`Pump1`")
     try session.execute("seriesTable('d.`Pump1`').tableInsert(timestamp(7000), 7)")
     try session.execute("seriesTable('d.Pump1').tableInsert(timestamp(8000), 8)")
     try session.execute("seriesTable('D.PUMP1').tableInsert(timestamp(9000), 9)")
     #expect(try session.query("select v from `Pump1` order by v", as: Int.self) == [1, 2, 6, 7, 8])
-    #expect(try session.query("select v from pump1 order by v", as: Int.self) == [4, 5, 9])
+    #expect(try session.query("select v from pump1 order by v", as: Int.self) == [4, 9])
     for name in ["", ".", "`", "d.`", "d.``", "a.b.c", "d.`x.y`"] { expectError(.name) { try append(1, to: name) } }
   }
 

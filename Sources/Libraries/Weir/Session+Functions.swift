@@ -50,7 +50,6 @@ extension Session {
   /// - Precondition: called within `run`.
   package func call(_ function: Function, _ arguments: [Value]) throws -> Value {
     let slab = ArgumentSlab(count: arguments.count)
-    try context.admit(Caveats(of: arguments))
     for (index, argument) in arguments.enumerated() { slab[index] = try argument.argument() }
     return Value(try context.callFromOutside(function, slab.cells, count: slab.count).deepCopy(), from: context)
   }
@@ -71,11 +70,8 @@ package enum HostFunction {
       let arguments = try (0..<call.count).map { index -> Value? in
         call.has(index) ? Value(try call[index].deepCopy(), from: call.session) : nil
       }
-      let span = call.span
       do {
-        let result = try body(arguments)
-        try call.session.admit(result.caveats, at: span)
-        return try result.argument()
+        return try body(arguments).argument()
       } catch let error as ScriptError {
         throw error
       } catch let error as WeirError {

@@ -15,8 +15,11 @@ extension Session {
     }
     set {
       guard let newValue else { return context.globals.remove(variable) }
-      // A setter cannot throw the error that a warning may be.
-      do { try context.admit(newValue.caveats) } catch { context.site.notifyOnce(["\(error)"]) }
+      guard !newValue.hasNullInteger else {
+        // A setter cannot throw. Without the variable, a script cannot use a wrong value.
+        context.globals.remove(variable)
+        return context.notify("weir: `\(variable)` is not set: \(Value.nullInteger.text)")
+      }
       context.globals.set(variable, newValue.cell.deepCopyIfPossible())
     }
   }

@@ -27,7 +27,6 @@ final class TypedRow {
   private let rowCount: Int?
   private let givesInstants: Bool
   private let column: Vector
-  private var caveats: Caveats = Caveats()
   private var row: Int = 0
   private var position: Int = 0
 
@@ -68,7 +67,7 @@ final class TypedRow {
       try body(self)
     }
     let shown: Vector = givesInstants ? try series?.showing(column) ?? column : column
-    return Value(rowCount == nil ? shown.cell(at: 0) : .vector(shown), origins: nil, caveats: caveats)
+    return Value(rowCount == nil ? shown.cell(at: 0) : .vector(shown))
   }
 
   // MARK: Arguments
@@ -117,7 +116,7 @@ final class TypedRow {
     case .null: try column.append(.null(column.type, scale: column.scale))
     case .bool(let flag): try column.append(.bool(flag))
     case .integer(let integer):
-      if integer == .min { caveats.hasNullInteger = true }
+      if integer == .min { throw Value.nullInteger }
       try column.append(.long(integer))
     case .number(let number): try column.append(.double(number))
     case .text(let text):

@@ -59,10 +59,10 @@ extension Value {
     self.init(cell)
   }
 
-  /// A LONG. `Int.min` is null, with a warning when a session gets it.
+  /// A LONG. A session refuses `Int.min`, which would be null.
   public init(_ integer: Int) {
     self.init(Cell.long(integer))
-    caveats.hasNullInteger = integer == .min
+    hasNullInteger = integer == .min
   }
   /// A DOUBLE; null for NaN.
   public init(_ number: Double) { self.init(number.isNaN ? Cell.null(.double) : Cell.double(number)) }

@@ -39,7 +39,7 @@ extension Value {
       return try Table(names: columns.map(\.0), columns: vectors)
     }
     self.init(Cell.table(table))
-    caveats = Caveats(of: columns.map(\.1))
+    hasNullInteger = columns.contains { $0.1.hasNullInteger }
   }
 
   /// The value of a key in a dictionary with string keys; nil for other values, and when there is no such key.

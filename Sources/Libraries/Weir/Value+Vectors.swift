@@ -34,7 +34,7 @@ extension Value {
     if form == .table { return try? Value(Indexing.read(content, .long(index))) }
     let vector = content.vector ?? content.pair?.elements ?? content.set?.elements
     if let strings = vector as? StringVector, strings.bytes(at: index).isEmpty, !strings.isNull(at: index) {
-      return Value(strings.cell(at: index), origins: [.emptyText], caveats: Caveats())
+      return Value(strings.cell(at: index), origins: [.emptyText])
     }
     return vector.map { Value($0.cell(at: index)) }
   }
@@ -81,14 +81,14 @@ extension Value {
   /// - Throws: `WeirError` of kind `memory`.
   public init(_ integers: [Int]) throws {
     try self.init(integers.map { Int64($0) })
-    caveats.hasNullInteger = integers.contains(.min)
+    hasNullInteger = integers.contains(.min)
   }
 
   /// A vector of LONG in which nil is null.
   /// - Throws: `WeirError` of kind `memory`.
   public init(_ integers: [Int?]) throws {
     try self.init(integers.map { $0.map { Int64($0) } })
-    caveats.hasNullInteger = integers.contains(Int.min)
+    hasNullInteger = integers.contains(Int.min)
   }
 
   /// A vector whose elements `fill` writes directly, without a copy.
@@ -137,7 +137,7 @@ extension Value {
     let tuple = AnyVector(capacity: members.count)
     for member in members { tuple.push(member.heldCell.deepCopyIfPossible()) }
     self.init(Cell.vector(tuple))
-    caveats = Caveats(of: members)
+    hasNullInteger = members.contains { $0.hasNullInteger }
   }
 
   private static func makeVector<Number: ColumnNumber>(

@@ -33,14 +33,15 @@ public struct Value: CustomStringConvertible {
   }
 
   private let box: Box
-  var caveats = Caveats()
+  /// Whether it was made of `Int.min` by an initializer that cannot throw. No session takes such a value.
+  var hasNullInteger: Bool = false
+
+  static let nullInteger: KernelError = KernelError(
+    refusing: .nullInteger, "`Int.min` is no value of LONG", spelling: "pass nil for a null, or a `FixedDecimal`")
 
   package init(_ cell: consuming Cell) { box = Box(cell, .void, nil) }
   package init(_ cell: consuming Cell, exactForm: consuming Cell) { box = Box(cell, exactForm, nil) }
-  init(_ cell: consuming Cell, origins: [ColumnOrigin?]?, caveats: Caveats) {
-    box = Box(cell, .void, origins)
-    self.caveats = caveats
-  }
+  init(_ cell: consuming Cell, origins: [ColumnOrigin?]?) { box = Box(cell, .void, origins) }
 
   /// A value that leaves a session.
   init(_ cell: consuming Cell, from session: SessionContext, origins: [ColumnOrigin?]? = nil) {
@@ -61,8 +62,11 @@ public struct Value: CustomStringConvertible {
   package var inspected: Cell { Self.unwrapped(box.content) }
 
   /// A copy of the value for a script.
-  /// - Throws: `.runtime` when it has a handle of a closed workspace.
-  func argument() throws -> Cell { try HostHandles.unwrapping(box.cell).deepCopy() }
+  /// - Throws: `.runtime` when it has a handle of a closed workspace, and `nullInteger`.
+  func argument() throws -> Cell {
+    guard !hasNullInteger else { throw Self.nullInteger }
+    return try HostHandles.unwrapping(box.cell).deepCopy()
+  }
 
   private static func unwrapped(_ cell: borrowing Cell) -> Cell {
     // Without memory for a copy, the handles stay and count as closed.

@@ -16,6 +16,7 @@ final class ForeignError: @unchecked Sendable {
     let cause: ErrorCause? = error.cause ?? ErrorCause.of(failure)
     var name: String? = ForeignError.causeNames.first { $0.cause == cause }?.name
     var number: Int32 = 0
+    if case .refused(let mistake)? = cause { name = mistake }
     if case .hostFunction(let given, nil)? = cause {
       name = "host-function"
       number = given

@@ -37,6 +37,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   let lastError = Mutex<ForeignError?>(nil)
   /// See `weir_set_busy_timeout`.
   let busyTimeout: Mutex<BusyTimeout> = Mutex(BusyTimeout(milliseconds: 0))
+  /// See `weir_store_tables`.
+  let storesTables: Atomic<Bool> = Atomic(false)
   /// See `weir_set_temporary_home`.
   let hasTemporaryHome: Atomic<Bool> = Atomic(false)
   /// Marks the values that come from this session.
@@ -220,6 +222,9 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
           try session.context.note(dropped)
         }
         session.context.hasTemporaryHome = hasTemporaryHome.load(ordering: .relaxed)
+        if storesTables.load(ordering: .relaxed), !session.context.storesTables, !session.context.hasTemporaryHome {
+          try session.context.storeTables()
+        }
         return try BusyTimeout.ofTask.withValue(busyTimeout.withLock { $0 }) { try work(session) }
       }
     }

@@ -60,6 +60,11 @@ package func weir_set_busy_timeout(_ session: OpaquePointer?, _ milliseconds: In
 }
 
 @c @implementation
+package func weir_store_tables(_ session: OpaquePointer?) {
+  ForeignSession.of(session)?.storesTables.store(true, ordering: .relaxed)
+}
+
+@c @implementation
 package func weir_set_temporary_home(_ session: OpaquePointer?) {
   ForeignSession.of(session)?.hasTemporaryHome.store(true, ordering: .relaxed)
 }

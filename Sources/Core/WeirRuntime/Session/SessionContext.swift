@@ -108,10 +108,10 @@ package final class SessionContext: TableReader {
   var entry: SourceText?
   /// The parameters of the innermost running `PreparedUnit`.
   var boundValues: BoundValues?
-  /// The greatest scale that was guessed for a decimal of the host program; nil if the session has got none.
-  package var guessedScale: Int?
   /// Whether the host program removes the home, although it has named it.
   package var hasTemporaryHome: Bool = false
+  /// Whether `create table t (…)` stores its table. See `storeTables`.
+  package internal(set) var storesTables: Bool = false
   /// Whether the running statement reads rows that its user may only have the right to change.
   package var changesRows = false
   /// An option of the command among `scriptArguments`, until the script is seen to read them.

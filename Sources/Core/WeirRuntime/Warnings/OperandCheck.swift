@@ -26,7 +26,7 @@ enum OperandCheck {
       if !right.isHeap, right.elementType == .short { try checkHours(left, rightNode, frame) }
       if frame.state.pointee.failsOnWarnings { try checkOverflow(operation, left, right, at: span, frame) }
     case .multiply: try checkOverflow(operation, left, right, at: span, frame)
-    case .divide: if left.isHeap || right.isHeap { try checkQuotient(left, right, at: span, frame) }
+    case .divide: return
     default: try DateComparison.check(operation, left, leftNode, right, rightNode, frame)
     }
   }
@@ -53,38 +53,6 @@ enum OperandCheck {
       return
     }
     try frame.session.reportHabit(.integerDivision, at: span, divisionText, hint: divisionHint)
-  }
-
-  /// A quotient has the scale of its dividend, and a host program's `10.00` arrives as `10`.
-  @inline(never)
-  private static func checkQuotient(
-    _ left: borrowing Cell, _ right: borrowing Cell, at span: SourceSpan, _ frame: Frame
-  ) throws {
-    guard let guessed = frame.session.guessedScale, frame.session.isWanted(.decimalDivision, at: span) else { return }
-    func column(_ value: borrowing Cell) throws -> Vector? {
-      let plain: Cell = try value.copy().withoutChain(frame.session.host.threads)
-      let values: Vector? = plain.isScalar ? try Vector.repeating(plain, count: 1) : plain.vector
-      return values.flatMap {
-        $0.storage.isFixedWidth && ($0.type.isDecimal || $0.type.category == .integral) ? $0 : nil
-      }
-    }
-    guard let tops = try column(left), let bottoms = try column(right), tops.scale <= guessed,
-      tops.type == .decimal128 || bottoms.type == .decimal128, !tops.isEmpty, !bottoms.isEmpty
-    else { return }
-    let factor: Int128 = DecimalScale.power(bottoms.scale)
-    for row in 0..<max(tops.count, bottoms.count) {
-      try Interruption.check(atRow: row)
-      guard let top = DecimalElements.unscaled(tops, min(row, tops.count - 1)),
-        let bottom = DecimalElements.unscaled(bottoms, min(row, bottoms.count - 1)), bottom != 0,
-        case (let scaled, false) = top.multipliedReportingOverflow(by: factor), scaled.magnitude % bottom.magnitude != 0
-      else { continue }
-      // The evaluator then computes all rows at once, on the thread of the session.
-      if frame.state.pointee.isTrial { throw KernelError(.value, "digits are lost", cause: .warning) }
-      return try frame.session.reportHabit(
-        .decimalDivision, at: span,
-        "the quotient is cut to \(tops.scale) decimal place(s), because a bound `Decimal` has no trailing zeros",
-        hint: "give the dividend more digits, as in `decimal128(x, \(min(guessed + 6, 38)))`")
-    }
   }
 
   // MARK: Overflow

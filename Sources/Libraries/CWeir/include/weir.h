@@ -79,7 +79,8 @@ typedef struct weir_error {
   /* The reason, for code that reacts to it; NULL for most errors. Unlike messages, these names never change:
    * "missing-database", "missing-table", "missing-column" (all three of time-series statements), "unknown-name",
    * "disk-full", "spill-failure", "changed-input", "forbidden-path", "missing-library", "no-privilege", "wrong-login",
-   * "not-implemented", "unknown-date-format", "write-conflict", and "host-function" after weir_fail. */
+   * "not-implemented", "unknown-date-format", "write-conflict", and "host-function" after weir_fail. A statement that
+   * would lose data has the name of its mistake, such as "lost-rows". */
   const char *cause;
   int32_t number; /* the argument of weir_fail_with; else 0 */
 } weir_error;
@@ -126,6 +127,9 @@ void weir_interrupt(weir_session *session);
 void weir_set_busy_timeout(weir_session *session, int milliseconds);
 /* Tells the session that the program will remove its home, so that it does not warn of tables that are not stored. */
 void weir_set_temporary_home(weir_session *session);
+/* Makes `create table t (...)` store its table in the database dfs://dbapi, and shares the tables of that database
+ * under their names. It has no effect with a temporary home. */
+void weir_store_tables(weir_session *session);
 
 /* The limits of a session that runs the scripts of your users. Zero is the default of each member. */
 typedef struct weir_policy {

@@ -85,6 +85,8 @@ def with_short_traceback(function: Callable[_Parameters, _Result]) -> Callable[_
     return call
 
 
-def refusal(kind: str, message: str) -> Error:
+def refusal(kind: str, message: str, cause: str | None = None) -> Error:
     """An error that has no location, in the form of the library's errors."""
-    return Error(f"{kind} error: {message}", kind, message)
+    error = Error(f"{kind} error: {message}", kind, message)
+    error.cause = cause
+    return error

@@ -81,6 +81,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "interrupt": (None, _P),
     "set_busy_timeout": (None, _P, c_int),
     "set_temporary_home": (None, _P),
+    "store_tables": (None, _P),
     "set_policy": (c_int, _P, _P),
     "is_overdue": (c_bool, _P),
     "start": (Task, _P, c_char_p),

@@ -10,6 +10,7 @@ from typing import Any
 
 from . import _notices
 from ._convert import _is_instance, _nanoseconds
+from ._errors import refusal
 from ._native import Handle, c_string, lib
 from ._values import to_python
 
@@ -85,12 +86,13 @@ class Query:
         self.values = bound(parameters)
         self._words = tokens(text)
 
-    def warn(self, frames: Mapping[str, object]) -> None:
-        """Warns of a `delete` from a frame, which changes only its copy."""
+    def refuse_delete(self, frames: Mapping[str, object]) -> None:
+        """Refuses a `delete` from a frame, which would change only its copy."""
         for index, word in enumerate(self._words if frames else ()):
             if word in frames and (self._word(index - 2), self._word(index - 1)) == ("delete", "from"):
                 advice = f"upload it first, as with `s[{word!r}] = {word}`"
-                _notices.warn("frame-copy", f"`delete` changes only a temporary copy of the frame `{word}`; {advice}")
+                text = f"`delete` would change only a temporary copy of the frame `{word}`; {advice}"
+                raise refusal("value", text, "frame-copy")
 
     def warn_of_days(self, tables: Mapping[str, set[str]]) -> None:
         """Warns of `d - 30` and `max(d) - 30` for the `midnight_columns` of the tables."""

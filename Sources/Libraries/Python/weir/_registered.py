@@ -8,12 +8,14 @@ from collections.abc import Callable, Sequence
 from ctypes import c_char_p
 from typing import Any
 
-from . import _notices
 from ._convert import _is_instance
+from ._errors import refusal
 from ._native import Handle, c_string, lib
 from ._values import Vector, _optional_module
 
 DeclaredType = str | type | None
+# The causes of the errors of `checked`.
+REFUSALS: tuple[str, ...] = ("scalar-function", "rounded-integers")
 
 _TYPE_NAMES: dict[object, str] = {
     bool: "BOOL",
@@ -84,28 +86,24 @@ def over_arrow(function: Callable[..., object]) -> Callable[..., object]:
 
 
 def checked(function: Callable[..., object], name: str, may_be_scalar: bool) -> Callable[..., object]:
-    """Calls `function` with whole columns, and warns once for each kind of result that is probably unintended.
+    """Calls `function` with whole columns, and refuses a result that is probably unintended.
 
     `may_be_scalar` says that the caller has not stated whether the function is written for columns.
     """
-    warned: set[str] = set() if may_be_scalar else {"scalar-function"}
-
-    def warn(kind: str, text: str) -> None:
-        if kind not in warned:
-            warned.add(kind)
-            _notices.warn(kind, f"the function `{name}` {text}")
 
     @functools.wraps(function)
     def call(*arguments: object, **named: object) -> object:
         columns = [value for value in (*arguments, *named.values()) if isinstance(value, Vector)]
         result = function(*arguments, **named)
         for column in columns:
-            if "scalar-function" not in warned and _takes_for_scalar(column, result):
+            if may_be_scalar and _takes_for_scalar(column, result):
                 advice = "register it with `per_row=True`, or with `per_row=False` if it is meant for columns"
-                warn("scalar-function", f"gets a column of {len(column)} rows, and uses it as one value; {advice}")
+                text = f"the function `{name}` gets a column of {len(column)} rows, and uses it as one value; {advice}"
+                raise refusal("value", text, "scalar-function")
             if column._has_become_floats and (_has_large_floats(column.__array__()) or _has_large_floats(result)):
                 advice = "register it with `arrow=True` or `per_row=True`"
-                warn("rounded-integers", f"gets integers with nulls as floats, which round those above 2^53; {advice}")
+                text = f"the function `{name}` gets integers with nulls as floats, which round those above 2^53"
+                raise refusal("value", f"{text}; {advice}", "rounded-integers")
         return result
 
     return call

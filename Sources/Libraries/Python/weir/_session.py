@@ -127,23 +127,24 @@ class Session:
         with self._noticing():
             found = query.frames(scope if self._policy is None else {}).items()
             frames = {name: query.narrowed(name, frame) for name, frame in found if name not in self}
-            query.warn(frames)
+            query.refuse_delete(frames)
             query.warn_of_days(self._midnights | {name: midnight_columns(frame) for name, frame in frames.items()})
             query.match_durations(self._durations | {name: duration_columns(frame) for name, frame in frames.items()})
             statement: Statement = self._prepare(query.text, is_large)
             if not frames:
-                self._warn_of_lists(statement, query.values)
+                self._refuse_lists(statement, query.values)
             return self._execute(statement, [*query.values, *frames.items()], timeout)
 
-    def _warn_of_lists(self, statement: Statement, values: list[tuple[str, Any]]) -> None:
-        """Warns of an insert whose parameters look like rows, as other drivers take them."""
+    def _refuse_lists(self, statement: Statement, values: list[tuple[str, Any]]) -> None:
+        """Refuses an insert whose parameters look like rows, as other drivers take them."""
         count: int = len(values)
         lists: Iterable[bool] = (
             name == "?" and isinstance(value, (list, tuple)) and len(value) == count for name, value in values
         )
         if count > 1 and all(lists) and self._describe(statement)["inserts"]:
             advice: str = "for rows use `executemany` of `weir.dbapi`, and for columns `$name` parameters"
-            _notices.warn("lists-as-columns", f"each of the {count} parameters is a column, not a row; {advice}")
+            text: str = f"each of the {count} parameters would be a column, not a row; {advice}"
+            raise refusal("arguments", text, "lists-as-columns")
 
     def _describe(self, statement: Statement) -> dict[str, Any]:
         """The dictionary of `weir_start_describe`, which is asked once."""
@@ -422,7 +423,10 @@ class Session:
             return task.finish()
         except Error as error:
             if not (is_late and isinstance(error, Interrupted)):
-                raise error from self._functions.cause(error)
+                raised = self._functions.cause(error)
+                if isinstance(raised, Error) and raised.cause in _registered.REFUSALS:
+                    error.cause = raised.cause
+                raise error from raised
             limit = self._policy and self._policy.time_limit
             if timeout is None or (limit and limit < timeout):
                 late = f"the script was interrupted after the policy's time limit of {limit} s"
@@ -478,8 +482,8 @@ def connect(
 ) -> Session:
     """Opens a session in a new workspace.
 
-    `home` is the directory of databases; without it a temporary one is used, and removed at the end. `module_dirs` are
-    searched by `use`. `config` is a configuration file, its lines `name=value`, or a dictionary of settings.
+    `home` is the directory of databases; without it, or with ":memory:", a temporary one is used, and removed at the
+    end. `module_dirs` are searched by `use`. `config` is a configuration file, its lines `name=value`, or a dictionary.
     While this process writes to `home` already, the session joins that workspace. `timezone` is the zone that all
     times with a zone are converted to, as after `set timezone`. With `warnings`, the warnings and notices of a call go
     through the module `warnings` instead of `sys.stderr`. `policy` limits the scripts of the session.

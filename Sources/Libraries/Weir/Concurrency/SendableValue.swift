@@ -16,14 +16,14 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
   private let stored: EmbeddedValue
   private let isWhole: Bool
   private let origins: [ColumnOrigin?]?
-  private let caveats: Caveats
+  private let hasNullInteger: Bool
 
   /// Copies a value; columns are shared. Of a shared table it has the present rows.
   public init(_ value: Value) {
     let content = value.inspected
     isWhole = SendableValue.isPlain(content)
     origins = value.origins
-    caveats = value.caveats
+    hasNullInteger = value.hasNullInteger
     if let table = content.table {
       stored = EmbeddedValue(Rows(table.snapshot).value.cell)
     } else {
@@ -32,7 +32,12 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
   }
 
   /// A value for the calling thread.
-  public var value: Value { Value(stored.cell.deepCopyIfPossible(), origins: origins, caveats: caveats) }
+  public var value: Value {
+    var value: Value = Value(stored.cell.deepCopyIfPossible(), origins: origins)
+    value.hasNullInteger = hasNullInteger
+    return value
+  }
+
   public var description: String { value.description }
 
   /// - Throws: `WeirError` of kind `type` when the copy has text in the place of a function, code or handle.

@@ -28,14 +28,26 @@ extension FieldConvertible {
       throw WeirError(.range, "the \(Self.self) \(field.shortText) is out of the range of its type in the language")
     }
     if Self.fieldType == .decimal128 {
-      let caveats = Caveats(decimalsOf: Self.self, scale: cell.vector?.scale ?? cell.scale)
-      return Value(cell, origins: nil, caveats: caveats)
+      return Value(try WeirError.catching { try cell.withQuotientPlaces(for: Self.self) })
     }
     guard let exact = field.exactForm else { return Value(cell) }
     // Instants before 1678 or after 2261 have no nanoseconds, and neither has a list with one of them.
     guard let form = try WeirError.catching({ try exact.cell(declared: nil) ?? exact.cell(declared: .timestamp) })
     else { return Value(cell) }
     return Value(cell, exactForm: form)
+  }
+}
+
+extension Cell {
+  /// Gives decimals at least six places, unless their Swift type has a scale of its own. A quotient has the scale of
+  /// its dividend, and Foundation's `10.00` arrives as `10`.
+  func withQuotientPlaces(for type: Any.Type) throws -> Cell {
+    let hasScale: Bool = type == FixedDecimal.self || type == FixedDecimal?.self || type == [FixedDecimal].self
+    guard !hasScale, vector?.scale ?? scale < 6 else { return copy() }
+    // A number with over 32 digits has no room for them.
+    do { return try cast(to: .decimal128, scale: 6) } catch let error as KernelError where error.kind == .overflow {
+      return copy()
+    }
   }
 }
 

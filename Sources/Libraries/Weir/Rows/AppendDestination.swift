@@ -31,17 +31,18 @@ enum AppendDestination {
     }
     guard name.parts.count == 2 || session.timeSeriesDatabase != nil else { throw missing }
     if name.parts.contains(where: { $0.seriesText != $0.text }), try site.exists(name.quoted, in: session) {
-      try Self.explainCase(of: name, exists: try site.exists(name, in: session), in: session)
+      try Self.explainCase(of: name, exists: try site.exists(name, in: session))
     }
     self = .series(name)
   }
 
-  /// Reports a name without backquotes that is spelled like a table with capitals, which it does not mean.
-  private static func explainCase(of name: QualifiedName, exists: Bool, in session: SessionContext) throws {
+  /// Refuses a name without backquotes that is spelled like a table with capitals, which it does not mean.
+  private static func explainCase(of name: QualifiedName, exists: Bool) throws {
     let meant: String = name.parts.map(\.seriesText).joined(separator: ".")
     let hint: String = "for the table with capitals, write \(name.parts.map { "`\($0.text)`" }.joined(separator: "."))"
     guard exists else { throw KernelError(missing: .table, "Table does not exist: \(meant)", hint: hint) }
-    try session.warn(
-      .tableCase, at: .none, "the rows go to \(meant), because a name is read in small letters", hint: hint)
+    throw KernelError(
+      refusing: .tableCase, "the rows would go to \(meant), because a name is read in small letters",
+      spelling: "\(hint), and else \(meant)")
   }
 }

@@ -30,7 +30,6 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
   let table: TableSnapshot
   /// The origin of each column of a time-series result; nil for other rows.
   var origins: [ColumnOrigin?]?
-  private var caveats: Caveats = Caveats()
 
   init(_ table: TableSnapshot) {
     let hasTuples = table.columns.contains { $0.storage == .any }
@@ -41,11 +40,11 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
   /// The rows of a table. A vector or a scalar gives one column, `value`.
   /// - Throws: `WeirError` of kind `type` for other values.
   public init(_ value: Value) throws {
+    try WeirError.catching { if value.hasNullInteger { throw Value.nullInteger } }
     let content = value.content
     if let table = content.table {
       self.init(table.snapshot)
       origins = value.origins
-      caveats = value.caveats
       return
     }
     guard value.form == .vector || value.form == .scalar else {
@@ -54,21 +53,18 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
     let column = try WeirError.catching { try content.vector ?? Vector.repeating(content, count: 1) }
     self.init(TableSnapshot(differentNames: ["value"], columns: [column]))
     origins = value.origins
-    caveats = value.caveats
   }
 
   /// A table with a row for each record, and a column for each key. A key that a record leaves out is null.
   /// - Throws: `WeirError` of kind `type` for a property that no column can hold, `shape` without any record.
   public init(encoding records: some Sequence<some Encodable>) throws {
-    let (table, caveats) = try WeirError.catching {
+    let table = try WeirError.catching {
       let draft = try TableDraft(like: nil, takesOtherColumns: true)
       try draft.add(records)
       guard !draft.names.isEmpty else { throw KernelError.shape("a table needs a record that tells its columns") }
-      let table = try draft.finished()
-      return (table, draft.caveats(of: table))
+      return try draft.finished()
     }
     self.init(table)
-    self.caveats = caveats
   }
 
   public var columnNames: [String] { table.names }
@@ -113,7 +109,7 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
   public var value: Value {
     let columns = table.columns.map { Cell.vector($0).deepCopyIfPossible().vector ?? $0 }
     let copy = Table(TableSnapshot(differentNames: table.names, columns: columns))
-    return Value(.table(copy), origins: origins, caveats: caveats)
+    return Value(.table(copy), origins: origins)
   }
 
   public var description: String { value.description }

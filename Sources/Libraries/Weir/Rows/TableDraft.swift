@@ -64,18 +64,10 @@ final class TableDraft {
       if let vector = column.vector { return vector }
       let vector = try Field.emptyVector(for: column.fields, declared: column.declared)
       for field in column.fields { try append(field, column.swiftType, to: vector, index) }
-      return vector
+      guard column.declared == .decimal128, series == nil else { return vector }
+      return try Cell.vector(vector).withQuotientPlaces(for: column.swiftType).vector ?? vector
     }
     return try TableSnapshot(names: names, columns: vectors)
-  }
-
-  /// - Parameter table: the result of `finished`.
-  func caveats(of table: TableSnapshot) -> Caveats {
-    var caveats: Caveats = Caveats()
-    for (column, values) in zip(columns, table.columns) where column.declared == .decimal128 {
-      caveats.add(Caveats(decimalsOf: column.swiftType, scale: values.scale))
-    }
-    return caveats
   }
 
   func column(of key: String) -> Int {

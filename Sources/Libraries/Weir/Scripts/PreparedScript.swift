@@ -28,19 +28,10 @@ public struct PreparedScript {
   /// Runs the script with an array of values.
   @discardableResult
   public func execute(values: [any Bindable], named: [String: any Bindable] = [:]) throws -> Value? {
-    let context: SessionContext = session.context
-    let (earlierScale, names) = (context.guessedScale, named.isEmpty ? [] : Array(named.keys))
-    var caveats: Caveats = Caveats()
-    // Only a script that may assign a parameter to a variable keeps its decimals.
-    defer {
-      if caveats.guessedScale != nil, !unit.mayHaveWritten || unit.changesRows { context.guessedScale = earlierScale }
-    }
+    let names: [String] = named.isEmpty ? [] : Array(named.keys)
     return try session.execute(unit, count: values.count, names: names) { index in
       let given: (any Bindable)? = index < values.count ? values[index] : named[parameterNames[index - values.count]]
-      let value: Value = try given?.boundValue() ?? .null
-      if index == 0 { caveats = value.caveats } else { caveats.add(value.caveats) }
-      try context.admit(caveats)
-      return value
+      return try given?.boundValue() ?? .null
     }
   }
 

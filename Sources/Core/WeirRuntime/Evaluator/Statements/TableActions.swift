@@ -37,11 +37,15 @@ final class CreateTableAction: Action {
   override func run(_ frame: Frame) throws -> Completion {
     if ifNotExists, place.cell(frame).pointee.table != nil { return .normal }
     do {
+      let table = try Table(names: columns.map(\.name), columns: try columns.map { try $0.nulls(0) })
+      if let lastingName, frame.session.storesTables, !frame.session.site.settings.isReadOnly {
+        try frame.session.makeStoredTable(lastingName, like: table.snapshot, ifNotExists: ifNotExists)
+        return .normal
+      }
       if let lastingName {
         try frame.session.warnOfTemporaryTable(lastingName, startsWithTime: columns.first?.type == .timestamp, at: span)
       }
-      try place.assign(
-        frame, .table(try Table(names: columns.map(\.name), columns: try columns.map { try $0.nulls(0) })))
+      try place.assign(frame, .table(table))
     } catch { throw placed(error) }
     return .normal
   }
@@ -133,6 +137,8 @@ final class DropTableAction: Action {
       } else if session.globals.value(name)?.isAnyTable == true {
         do { try TableTransaction.requireNoStrictOne(toChange: "the set of tables") } catch { throw placed(error) }
         session.globals.remove(name)
+      } else if try session.dropStoredTable(name) {
+        continue
       } else if session.shared.isTable(name) {
         do { try session.removeShared(name) } catch { throw placed(error) }
       } else if !ifExists {

@@ -94,7 +94,7 @@ class Connection:
         values: list[tuple[str, Any]] = bound(used(parameters, session, statement))
         if values and all(isinstance(value, tuple) for _, value in values) and session._describe(statement)["inserts"]:
             raise _errors.ProgrammingError("the parameters are a list of rows; use `executemany`", "arguments")
-        session._warn_of_lists(statement, values)
+        session._refuse_lists(statement, values)
         try:
             value = session._execute(statement, values)
         finally:
@@ -114,7 +114,7 @@ def connect(
     *,
     timeout: float = 5.0,
 ) -> Connection:
-    """Opens a connection, with the arguments of `weir.connect`. The home ":memory:" is a temporary one.
+    """Opens a connection, with the arguments of `weir.connect`.
 
     A write waits up to `timeout` seconds for another writer of its partitions.
     """
@@ -123,4 +123,5 @@ def connect(
     with _errors.translated():
         session: Session = _session.connect(home, read_only, module_dirs, config, timezone, warnings=True)
     lib.weir_set_busy_timeout(session._handle, milliseconds)
+    lib.weir_store_tables(session._handle)
     return Connection(session)
