@@ -81,11 +81,14 @@ def test_a_column_with_one_string_still_does_not_fit():
         "p = " + STORED.format("a") + '.append!(a); r = exec v from loadTextEx(database("dfs://d"), `t, `k, "b.csv")',
     ],
 )
-def test_numbers_after_an_empty_column_warn(script, empty):
+def test_numbers_after_an_empty_column_do_not_become_strings(script, empty):
     write({"a.csv": f"k,v\n1,{empty}\n", "b.csv": "k,v\n2,9\n2,10\n"})
     start = 'a = loadText("a.csv"); b = loadText("b.csv")\n'
-    lines, messages = run(start + script + "\nprint(last(r) == `10)", "--warnings-as-errors")
-    assert (lines[-1], messages.count("[null-column]")) == ("true", 1), messages
+    lines, messages = run(start + script + "\nprint(max(r))")
+    if "union" in script or "join" in script:
+        assert (lines, messages) == (["10"], "")
+    else:
+        assert lines == [] and "which has only nulls" in messages, messages
 
 
 def test_numbers_after_strings_or_before_nulls_are_quiet():

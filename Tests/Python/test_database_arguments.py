@@ -33,9 +33,6 @@ def weir(folder, script, file_bytes=None):
         ("x = keys.createPartitionedTable(m, `p, `d, sortColumns=`d`k)", "(d, k) is the primary key of p"),
         ("x = keys.createDimensionTable(m, `p, sortColumns=`k, keepDuplicates=LAST)", "(k) is the primary key"),
         ('x = loadTextEx(keys, `p, `d, "m.csv", sortColumns=`d`k)', "(d, k) is the primary key"),
-        ("x = db.createPartitionedTable(m, `p, `d, keepDuplicates=LAST)", "no effect without `sortColumns`"),
-        ('create table "dfs://d"."p" (d INT) partitioned by d, keepDuplicates=FIRST', "no effect without"),
-        ('create table "dfs://d"."p" (d INT not null) partitioned by d', "does not enforce the `not null` of `d`"),
         ('x = database(, VALUE, 1 2, engine="TSDB")', "`engine` has no effect"),
         ('x = database("dfs://d", VALUE, 1..2, chunkGranularity="DATABASE")', "`chunkGranularity` has no effect"),
         ("x = database(, VALUE, 1 2).createPartitionedTable(m, `p, `d, sortColumns=`k)", "`sortColumns` has no effect"),
@@ -66,6 +63,9 @@ def test_a_warning(tmp_path, script, words):
 @pytest.mark.parametrize(
     ("script", "words"),
     [
+        ("x = db.createPartitionedTable(m, `p, `d, keepDuplicates=LAST)", "needs `sortColumns`"),
+        ('create table "dfs://d"."p" (d INT) partitioned by d, keepDuplicates=FIRST', "needs `sortColumns`"),
+        ('create table "dfs://d"."p" (d INT not null) partitioned by d', "does not enforce the `not null` of `d`"),
         ("keys.createPartitionedTable(m, `p, `d, primaryKey=`d`k, keepDuplicates=ALL)", "cannot be ALL"),
         ('create table "dfs://keys"."p" (d INT) partitioned by d, primaryKey=`d, keepDuplicates=FIRST', "be FIRST"),
         ('create table "dfs://d"."p" (d INT) partitioned by d, encryptMode="aes_128_ctr"', "not encrypted"),

@@ -30,43 +30,46 @@ def typed(kind: str, more: str = "") -> str:
 @pytest.mark.parametrize(
     ("kind", "good", "bad", "value", "warning"),
     [
-        ("INT", "2.0", "3000000000", "", "lost-value"),
+        ("INT", "2.0", "3000000000", None, None),
         ("INT", "1.5e3", "2.6", "2", "lost-fraction"),
-        ("SHORT", "NA", "40000", "", "lost-value"),
+        ("SHORT", "NA", "40000", None, None),
         ("LONG", "(5)", "15e-1", "1", "lost-fraction"),
         ("DOUBLE", "$1.5", "error 404", "404", "cut-string"),
         ("DOUBLE", "NaN", "1.5M", "1.5", "cut-string"),
         ("DOUBLE", "0.12345678901234567890", "9007199254740993", "9007199254740992", "lost-fraction"),
         ("FLOAT", "1e3", "5%", "5", "cut-string"),
-        ("FLOAT", "1e30", "1e60", "inf", "lost-value"),
+        ("FLOAT", "1e30", "1e60", None, None),
         ("DECIMAL32(2)", "1.250", "1.256", "1.26", "lost-fraction"),
         ("BOOL", "TRUE", "yes", "", "lost-value"),
         ("DATE", "2024-03-15 00:00:00", "2024-03-15 09:30:00", "2024.03.15", "lost-time"),
-        ("DATE", "2024-03-15", "2024-02-30", "", "lost-value"),
-        ("DATETIME", "2024-03-15", "9999-12-31 00:00:00", "", "lost-value"),
+        ("DATE", "2024-03-15", "2024-02-30", None, None),
+        ("DATETIME", "2024-03-15", "9999-12-31 00:00:00", None, None),
         ("SECOND", "9:30", "9:30:00.5", "09:30:00", "lost-time"),
         ("TIME", '"09:30:00.500"', "9:30:00.5001", "09:30:00.500", "lost-time"),
         ("DECIMAL64(2)", "-1.25", "-1.251", "-1.25", "lost-fraction"),
-        ("IPADDR", "0.0.0.0", "0x", "", "lost-value"),
+        ("IPADDR", "0.0.0.0", "0x", None, None),
         ("UUID", "", "x", "", "lost-value"),
         ("INT[]", "1", "2.5", '"2"', "lost-fraction"),
     ],
 )
 def test_a_schema_reports_or_rejects_each_loss(
-    tmp_path: Path, kind: str, good: str, bad: str, value: str, warning: str
+    tmp_path: Path, kind: str, good: str, bad: str, value: str | None, warning: str | None
 ) -> None:
     content = f"id,v\n1,{good}\n2,{bad}\n3,{bad}\n"
     run = weir(tmp_path, content, typed(kind))
-    assert run.stdout.splitlines()[-1] == f"3,{value}"
-    assert "warning: 2 " in run.stderr and f"\"{bad}\" in 'a.csv', line 3" in run.stderr
-    assert run.stderr.endswith(f"[{warning}]\n") and run.stderr.count("\n") == 1
+    assert f"\"{bad}\" in 'a.csv', line 3" in run.stderr
+    if warning is None:
+        assert (run.returncode, run.stdout) == (1, "") and "2 values do not fit" in run.stderr
+    else:
+        assert run.stdout.splitlines()[-1] == f"3,{value}" and "warning: 2 " in run.stderr
+        assert run.stderr.endswith(f"[{warning}]\n") and run.stderr.count("\n") == 1
     run = weir(tmp_path, content, f"{REJECTS}{typed(kind, ', rejects=bad')}.id; select line, column, text from bad")
     assert (run.stdout, run.stderr) == (f'1\nline,column,text\n3,v,"2,{bad}"\n4,v,"3,{bad}"\n', "")
 
 
 @pytest.mark.parametrize(
     ("kind", "bad", "warning"),
-    [("INT", "2.6", "lost-fraction"), ("INT", "[1]", "lost-value"), ("DOUBLE", '"1,234.5"', "cut-string")],
+    [("INT", "2.6", "lost-fraction"), ("INT", "[1]", "lost-value"), ("DOUBLE", '"12 kg"', "cut-string")],
 )
 def test_json_reports_its_losses(tmp_path: Path, kind: str, bad: str, warning: str) -> None:
     run = weir(tmp_path, f'{{"v": 1}}\n{{"v": null}}\n{{"v": {bad}}}\n', typed(kind))

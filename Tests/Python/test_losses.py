@@ -76,9 +76,8 @@ def test_a_write_warns_exactly_when_the_value_changes(tmp_path: Path, way: str) 
         if answer == "no":
             continue
         stored, given = answer.split()
-        if stored == "null":
-            is_lost = True
-        elif value in NUMBERS or target in NUMBER_TYPES:
+        assert stored != "null", (value, target)
+        if value in NUMBERS or target in NUMBER_TYPES:
             is_lost = Fraction(stored) != Fraction(NUMBERS.get(value, given))
         else:
             is_lost = fields(stored) != fields(value)
@@ -86,7 +85,7 @@ def test_a_write_warns_exactly_when_the_value_changes(tmp_path: Path, way: str) 
         if is_lost != (line in warned):
             wrong.append((value, target, stored))
     assert wrong == []
-    assert min(outcomes.count(True), outcomes.count(False)) > 50
+    assert outcomes.count(True) > 30 and outcomes.count(False) > 50
 
 
 TABLE = "t = table(1 2 3 as k, 10 25 35 as n); u = table(1 2 9 as k, 1 2 3 as n); "
@@ -94,23 +93,30 @@ RANGES = 'p = database("{}", RANGE, 0 2 5).createPartitionedTable(t, `p, `k).app
 STORED = RANGES.format("dfs://r")
 SERIES = "create database d; use d; create table m (ts timestamp, n int); insert into m values (1700000000000, 25); "
 ROUNDED = "2 values are rounded for the INT column `n` (first: 2.5)"
-DISCARDED = "1 row is discarded by the partitioning on `k` (9)"
+FRACTIONS = "2 values have fractions for the INT column `n` (first: 2.5)"
+OUTSIDE = "1 row lies outside of the partitioning on `k` (9)"
 # The preparation, the statement, the table that it changes, and the message.
 WRITES = [
-    ("", "update t set n = n * 0.1", "t", ROUNDED),
-    ("", "t[`n] = t.n * 0.1", "t", ROUNDED),
     ("", "insert into t values (4, 2.5), (5, 1), (6, 3.5)", "t", ROUNDED),
-    ("", "tableInsert(t, 0.5, 3000000000l)", "t", "1 value is rounded for the INT column `k` (0.5)"),
-    ("t[`s] = `1`2`3; ", "update t set s = double(s) + 1", "t", "3 values are converted to strings"),
     ('p = mvccTable(1:0, `k`n, [INT, INT], "mv", `p); ', "insert into p select k, n * 0.1 from t", "p", ROUNDED),
-    (RANGES.format(""), "p.append!(u)", "p", DISCARDED),
-    (STORED, "p.append!(u)", "p", DISCARDED),
-    (STORED, "upsert!(p, u, keyColNames=`k)", "p", DISCARDED),
-    (STORED + 'saveText(u, "u.csv"); ', 'loadTextEx(database("dfs://r"), `p, `k, "u.csv")', "p", DISCARDED),
-    (STORED, "update p set n = n * 0.1", "p", ROUNDED),
     (SERIES, "insert into m values (now, 1) (now + 1s, 2.5);", "m", "1 value is rounded for the INT column `n` (2.5)"),
-    (SERIES, "update m set n = n * 0.1;", "m", "1 value is rounded for the INT column `n` (2.5)"),
 ]
+REFUSED = [
+    ("", "update t set n = n * 0.1", "t", FRACTIONS),
+    ("", "t[`n] = t.n * 0.1", "t", FRACTIONS),
+    ("", "tableInsert(t, 5, 3000000000l)", "t", "1 value does not fit the INT column `n` (3000000000)"),
+    ("t[`s] = `1`2`3; ", "update t set s = double(s) + 1", "t", "3 values are no strings"),
+    ('p = mvccTable(1:0, `k`n, [INT, SHORT], "mv", `p); ', "insert into p values (1, 70000)", "p", "does not fit"),
+    (RANGES.format(""), "p.append!(u)", "p", OUTSIDE),
+    (STORED, "p.append!(u)", "p", OUTSIDE),
+    (STORED, "upsert!(p, u, keyColNames=`k)", "p", OUTSIDE),
+    (STORED + 'saveText(u, "u.csv"); ', 'loadTextEx(database("dfs://r"), `p, `k, "u.csv")', "p", OUTSIDE),
+    (STORED, "update p set n = n * 0.1", "p", FRACTIONS),
+    (SERIES, "update m set n = n * 0.1;", "m", "1 value has a fraction for the INT column `n` (2.5)"),
+    (SERIES, "update m set n = 2.5;", "m", "1 value has a fraction for the INT column `n` (2.5)"),
+    (SERIES + "create table w (ts timestamp, a int, b int); insert into w values (now, 1, 2); ",
+     "insert into w select ts + 1s as ts, b, a from w;", "w", "the column `b` goes into `a`"),
+]  # fmt: skip
 
 
 @pytest.mark.parametrize(("setup", "statement", "table", "text"), WRITES)
@@ -119,21 +125,28 @@ def test_a_statement_gives_one_warning(tmp_path: Path, setup: str, statement: st
     assert re.fullmatch(rf"weir: -c:2:1: warning: {re.escape(text)}.*\n", run.stderr)
 
 
-@pytest.mark.parametrize(("setup", "statement", "table", "text"), WRITES)
+@pytest.mark.parametrize(("setup", "statement", "table", "text"), WRITES + REFUSED)
 def test_an_error_comes_before_the_change(tmp_path: Path, setup: str, statement: str, table: str, text: str) -> None:
     script = f"""{TABLE}{setup}
     before = select * from {table};
     try {{ {statement} }} catch (e) print(e[1])
     after = select * from {table};
     eqObj(before.values(), after.values())"""
-    run = weir(tmp_path, script, "--warnings-as-errors")
+    run = weir(tmp_path, script, *["--warnings-as-errors"] * ((setup, statement, table, text) in WRITES))
     assert text in run.stdout and run.stdout.endswith("\ntrue\n"), run.stderr
+
+
+@pytest.mark.parametrize("directory", ["", "dfs://r"])
+def test_the_setting_discards_rows_with_a_warning(tmp_path: Path, directory: str) -> None:
+    (tmp_path / "a.cfg").write_text("allowMissingPartitions=true\n")
+    run = weir(tmp_path, TABLE + RANGES.format(directory) + "tableInsert(p, u)", "--config", "a.cfg")
+    assert run.stdout == "2\n" and "1 row is discarded by the partitioning on `k` (9)" in run.stderr
 
 
 @pytest.mark.parametrize("options", [[], ["--plain"]])
 @pytest.mark.parametrize("kind", ["string", "symbol"])
 def test_a_cast_in_blocks_counts_each_row_once(tmp_path: Path, kind: str, options: list[str]) -> None:
-    script = f"""s = take(["1", "2.5"], 40000); s[3 30000 39999] = ["3 kg", "1,5", "1,5"]; t = table({kind}(s) as s)
+    script = f"""s = take(["1", "2.5"], 40000); s[3 30000 39999] = ["3 kg", "1 m", "1 m"]; t = table({kind}(s) as s)
     x = select double(s) as v from t where s in ["1", "2.5"]
     x = select double(s) + 1 as v from t"""
     expected = r'weir: -c:3:16: warning: 3 strings are read only in part for DOUBLE \(first: "3 kg"\).*\n'
@@ -152,9 +165,10 @@ def test_a_warning_quotes_no_value_that_its_user_may_not_read(tmp_path: Path) ->
     addFunctionView(tenth); createUser(`clerk, "secret12"); grant(`clerk, VIEW_EXEC, `tenth)
     grant(`clerk, TABLE_WRITE, "dfs://r/p"); undef(`tenth, DEF); login(`clerk, "secret12")
     go
-    tenth(); update p set n = n * 0.1; t[0, `n] = 0.75"""
+    tenth(); try {{ update p set n = n * 0.1 }} catch (e) print(e[1]); t.append!(table([4] as k, [0.75] as n)).size()"""
     run = weir(tmp_path, script)
-    assert run.stderr.count("[lost-fraction]") == 3 and re.findall(r"\d\.\d+", run.stderr) == ["0.75"], run.stderr
+    assert run.stderr.count("[lost-fraction]") == 2 and re.findall(r"\d\.\d+", run.stderr) == ["0.75"], run.stderr
+    assert "have fractions" in run.stdout and not re.findall(r"\d\.\d+", run.stdout), run.stdout
 
 
 def test_a_change_of_type_quotes_no_stored_value(tmp_path: Path) -> None:

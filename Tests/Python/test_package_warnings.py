@@ -28,14 +28,12 @@ insert into d.a using d.s tags (1) values (1000, 1) d.b using d.s tags (2) value
 # `parameter-habit` for a parameter.
 EXAMPLES = [
     ("lost-value", "select int(?) as n", ["error"]),
-    ("cut-string", "select double(?) as n", ["1,234.5"]),
-    ("lost-fraction", "update t set qty = ? where id = ?", [0.4, 1]),
+    ("cut-string", "select double(?) as n", ["12 kg"]),
+    ("lost-fraction", "insert into t (qty, id) values (?, ?)", [0.4, 1]),
     ("lost-fraction", "insert into d.m values (?, ?)", [1000, 0.4]),
     ("lost-time", "update t set day = ts where id > ?", [0]),
     ("first-type", "take(0, 2) join ?", [0.25]),
     ("rounded-match", "? in [0, 2]", [0.4]),
-    ("kept-type", "update t set city = qty * ?", [2]),
-    ("null-column", "unionAll(table([string(NULL)] as qty), (select qty from t where id > ?))", [0]),
     ("changed-columns", 'saveText(t, "a.csv"); saveText(table(1 2 as id), "b.csv"); loadText(?)', ["*.csv"]),
     ("skipped-files", 'mkdir("f"); saveText(t, "f/a.csv"); saveText(t, ?); select * from "f"', ["f/b.txt"]),
     ("missed-labels", "asFreq(indexedSeries(t.ts, t.qty), ?)", ["D"]),
@@ -53,7 +51,7 @@ EXAMPLES = [
     ("index-range*", "x[?]", [-1]),
     ("index-range", "x[?]", [3]),
     ("unused-result", "for (i in x) { t.nullFill(?); i }", [0]),
-    ("column-order", "insert into t (id, qty) select qty, id from t where id = ?", [1]),
+    ("column-order", "insert into t (id, qty) select qty, 1 as n from t where id = ?", [1]),
     ("missing-key", "select * from t where qty > limits[?]", ["ammount"]),
     ("unsorted", "asof(4 2 3, ?)", [5]),
     ("date-pattern", "temporalFormat(2024.03.15, ?)", ["YYYY-MM-DD"]),
@@ -65,17 +63,14 @@ EXAMPLES = [
     ("sql-habit", "select * from t where count(*) > ?", [1]),
     ("constant-row", "select 1 from t where id = ?", [99]),
     ("date-number", "select * from t where day > ?", [2018]),
-    ("temporary-table", "create table notes (id int); insert into notes values (?)", [1]),
     ("replaced-rows", "insert into d.m values (?, ?) (?, ?)", [7, 1, 7, 2]),
     ("null-comparison", "delete from t where price < ?", [0]),
     ("asof-key", "select * from aj(t, t, `ts`city) where id > ?", [0]),
     ("midnight-match", "select * from t where ts = ?", [dt.date(2024, 3, 15)]),
     ("midnight-match", "select * from d.m where ts = ?", [dt.date(2024, 3, 15)]),
-    ("lost-rows", "append!(database('dfs://r', RANGE, [0, ?]).createPartitionedTable(t, `p, `id), t)", [2]),
     ("metric-order", ENGINE.format("max(qty), min(qty)"), [1000]),
     ("late-rows", "e = " + ENGINE.format("min(qty), max(qty)") + "; append!(e, t[2 0])", [1000]),
     ("missing-return", "def f(a) { a * 2 }; f(?) + 1", [1]),
-    ("json-key", "parseJsonTable(?, table([`heat] as name, [`INT] as type))", ['{"Heat": 1}']),
     ("sort-key", "select sum(qty) from t where id > ? group by city order by 1", [0]),
     ("outer-aggregate", "select (select sum(qty)) from t where id > ?", [0]),
     ("null-samples", "kmeans(matrix(t.price), ?)", [2]),
@@ -88,14 +83,10 @@ EXAMPLES = [
     ("skipped-history", "create stream x into d.o as select ts, v from d.m where v > ?", [0]),
     ("kept-definition", "create table if not exists d.m (ts timestamp, v double); ?", [1]),
     ("hidden-builtin", "def rms(x): 1\nrms(?)", [0]),
-    ("skipped-compaction", "triggerTSDBCompaction(?)", ["any"]),
     ("negative-slice", "x[-2:] + ?", [1]),
-    ("kept-placeholder", "select nullif(price, ?) from t", [-1]),
     ("query-comma", "head(select * from t where id > ? order by qty, 2)", [0]),
-    ("changed-value", ODBC + "odbc::query(c, ?)", ["select k from u"]),
     ("lost-zone", "set timezone 'America/New_York';\n" + ODBC + "odbc::query(c, ?)", ["select ts from u"]),
     ("digit-characters", ODBC + "odbc::append(c, table([char(?)] as k), `u)", [55]),
-    ("open-transaction", ODBC + "odbc::execute(c, ?); odbc::append(c, table([1] as k), `u); odbc::close(c)", ["begin"]),
 ]
 # These need a restart, a cluster, a server, a million rows or an editor, and have their tests there.
 ELSEWHERE = "partial-checkpoint repeated-results local-engine fewer-columns join-backlog closure-copy"
@@ -103,7 +94,7 @@ ELSEWHERE += " graph-cycle changed-state"
 ELSEWHERE += " unrepeatable-step result-order result-loss edited-state source-gap"
 ELSEWHERE += " mixed-zones table-format row-count renamed-columns"
 ELSEWHERE += " short-window waiting-rows idle-engine different-zones"
-ELSEWHERE += " null-integer decimal-division table-case"
+ELSEWHERE += " lost-rows temporary-table"
 ELSEWHERE += " taken-entries owed-entries missing-member"
 
 

@@ -207,6 +207,7 @@ RULES = {
         f'createTimeSeriesEngine("d", 2000, 2000, {ENGINE[:-1]}, alignToClock=true)',
         f'createTimeSeriesEngine("e", 2000, 2000, {ENGINE[:-1]}, roundTime=true)',
     ],
+    "null-placeholder": ["nullIf(1.5 2.0, 2)", "nullIf(1.5 2.0, 2.0)"],
     "engine-duration": [
         f'createTimeSeriesEngine("a", 2s, 2s, {ENGINE}',
         f'createSessionWindowEngine("b", 2s, {ENGINE}',

@@ -55,7 +55,7 @@ def test_a_topic_stays_out_of_csv(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("script", "words", "warns"),
+    ("script", "words", "fails"),
     [
         ("1", "--home data", True),
         ("args()[0]", "a.csv --home=data", True),
@@ -65,12 +65,11 @@ def test_a_topic_stays_out_of_csv(tmp_path: Path) -> None:
         ("1", "--own -- --home", False),
     ],
 )
-def test_an_option_after_the_script(tmp_path: Path, script: str, words: str, warns: bool) -> None:
+def test_an_option_after_the_script(tmp_path: Path, script: str, words: str, fails: bool) -> None:
     (tmp_path / "modules").mkdir()
     (tmp_path / "modules/reader.dos").write_text("module reader\ndef words() { return args() }")
     run = weir(tmp_path, "-c", script, *words.split())
-    assert (run.returncode, "`--home` has no effect" in run.stderr) == (0, warns)
-    assert weir(tmp_path, "--warnings-as-errors", "-c", script, *words.split()).returncode == warns
+    assert (run.returncode, "`--home` follows the script" in run.stderr) == (fails, fails)
 
 
 @pytest.mark.parametrize("name", ["o.csv", "o.csv.gz"])

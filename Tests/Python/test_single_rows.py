@@ -171,7 +171,7 @@ WARNED = {
         "for (bid in 2 4 5) f.append!(table([`A] as sym, [bid] as bid, [1] as ask))",
     ),
     "target": (
-        "column-order",
+        "`bid` goes into `ask`",
         "subscribeTable(, `source, `a, 0, append!{out}, true); feed(1); out.reorderColumns!(`sym`ask`bid); feed(2)",
     ),
 }

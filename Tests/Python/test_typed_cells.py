@@ -54,14 +54,17 @@ def test_arrays(tmp_path, delimiter):
     draw, script = random.Random(delimiter), ""
     for number, kind in enumerate(ARRAYS + ARRAYS_OF_TIMES):
         cells = NUMBERS if kind in ARRAYS else TIMES
-        rows = [delimiter.join(draw.choices(cells, k=draw.randrange(6))) for _ in range(100)]
-        (tmp_path / f"{number}.csv").write_text("v,n\n" + "".join(f'"{row}",1\n' for row in rows))
+        load = f'schema=table(`v`n as name, ["{kind}[]", "INT"] as type), arrayDelimiter="{delimiter}"'
+        # A cell with digits that does not fit fails its whole file.
+        for part in range(40):
+            rows = [delimiter.join(draw.choices(cells, k=draw.randrange(4))) for _ in range(2)]
+            (tmp_path / f"{number}-{part}.csv").write_text("v,n\n" + "".join(f'"{row}",1\n' for row in rows))
         script += (
-            f'saveText(loadText("{number}.csv", schema=table(`v`n as name, ["{kind}[]", "INT"] as type), '
-            f'arrayDelimiter="{delimiter}"), "out.csv")\nprint(concat(file("out.csv").readLines(), "\\n"))\n'
+            f'for (part in 0:40) try {{ saveText(loadText("{number}-" + string(part) + ".csv", {load}), "out.csv")\n'
+            'print(concat(file("out.csv").readLines(), "\\n")) } catch (e) { print(e[1]) }\n'
         )
     output, warnings = agreed(tmp_path, script)
-    assert output.count("\n") == 13 * 101 and "lost-value" in warnings
+    assert output.count("v,n") > 100 and "not fit" in output and "lost-value" in warnings
 
 
 def test_markers_in_quotes(tmp_path):

@@ -41,11 +41,11 @@ MISTAKES = {
     "unused-result": ["def clean(u) { u.nullFill(0); return u }", "for (i in x) { i == 2; print(i) }"],
     "lost-fraction": ["for (i in 0:3) x[i] = 0.4", "nullFill(1 NULL, 0.5)"],
     "lost-value": ["int(3000000000l)", 'date("soon")', "short(70000 1)", "int(select sym from t)"],
-    "cut-string": ['double("1,234.5")', 'int("1e3")'],
+    "cut-string": ['double("12 kg")', 'int("1e")'],
     "unused-option": ['db = database(, VALUE, 1 2, engine="TSDB")'],
     "sql-habit": ["select count(1) from t"],
     "missing-return": ["def f(a) { a * 2 }; f(1) + 1"],
-    "column-order": ["t.append!(select sym, cents, qty, ts from t)"],
+    "column-order": ["t.append!(select sym, cents, 1 as n, ts from t)"],
 }
 CASES = [(name, statement) for name, statements in MISTAKES.items() for statement in statements]
 MEANT = """
@@ -124,10 +124,11 @@ def test_a_check_fails_on_warnings_only_with_the_option(tmp_path: Path) -> None:
     assert command(tmp_path, "--check", "--warnings-as-errors", "a.dos").returncode == 1
 
 
-def test_an_option_after_the_script_is_reported_unless_the_script_reads_it(tmp_path: Path) -> None:
+def test_an_option_after_the_script_is_refused_unless_the_script_reads_it(tmp_path: Path) -> None:
     (tmp_path / "a.dos").write_text("1")
     (tmp_path / "b.dos").write_text("1\ngo\nargs()")
-    assert "`--home` has no effect" in command(tmp_path, "a.dos", "--home=data").stderr
+    run = command(tmp_path, "a.dos", "--home=data")
+    assert (run.returncode, run.stdout) == (1, "") and "`--home` follows the script" in run.stderr
     assert command(tmp_path, "b.dos", "--home", "data").stderr == command(tmp_path, "a.dos", "--own").stderr == ""
 
 
@@ -143,14 +144,19 @@ def test_each_entry_gets_its_warning_but_a_loop_does_not_flood(capsys: pytest.Ca
         assert capsys.readouterr().err.count("[cut-string]") == 16
 
 
+# These kinds are always errors.
+REFUSALS = {"kept-type", "null-column", "changed-value", "json-key", "null-integer", "table-case"}
+REFUSALS |= {"open-transaction", "skipped-compaction"}
+
+
 def test_the_manual_lists_every_name() -> None:
     source = (ROOT / "Sources/Core/WeirTables/Warnings/Warning.swift").read_text()
     names = {raw or case for case, raw in re.findall(r'case (\w+)(?: = "(.*)")?', source)}
-    assert names == set(re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "docs/warnings.md").read_text(), re.M))
+    assert names - REFUSALS == set(re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "docs/warnings.md").read_text(), re.M))
 
 
 def test_the_manual_marks_the_warnings_that_the_option_makes_fatal() -> None:
     source = (ROOT / "Sources/Core/WeirTables/Warnings/Warning.swift").read_text()
     names = [raw or case for case, raw in re.findall(r'case (\w+)(?: = "(.*)")?', source)]
     marked = re.findall(r"^\| `([a-z-]+)` \| yes \|", (ROOT / "docs/warnings.md").read_text(), re.M)
-    assert set(marked) == set(names[: names.index("changed-meaning") + 1])
+    assert set(marked) == set(names[: names.index("changed-meaning") + 1]) - REFUSALS

@@ -12,16 +12,16 @@ ticks = table(1:0, `time`sym`price`qty, [TIMESTAMP, SYMBOL, DOUBLE, INT]); limit
 late = table(timestamp(5000 1000) as time, `A`A as sym, 1.0 2.0 as price, 1 2 as qty)
 def out(names) { return table(1:0, `time`sym <- names, [TIMESTAMP, SYMBOL] <- take(DOUBLE, size(names))) }
 def dropped(x) { x * 2 }; def stored(x) { y = x * 2 }; def partly(x) { if (x[0] > 0) return x; else -x }
-def effect(x) { print("") }; schema = table([`heat] as name, [`INT] as type)
+def effect(x) { print("") }
 """
 ORDER, METRIC, LATE, RETURN = "`qty` goes into `price`", "goes into the column", "drops rows", "without `return`"
-KEY, SORT, PATTERN, JSON = "has no key", "is not sorted by `time`", 'write "yyyy-MM-dd', 'the key "Heat"'
+KEY, SORT, PATTERN = "has no key", "is not sorted by `time`", 'write "yyyy-MM-dd'
 SERIES = "createTimeSeriesEngine(`e, 1000, 1000, {}, ticks, out({}), `time, keyColumn=`sym)"
 ON_DISK = 'p = database("dfs://d", HASH, [INT, 2]).createPartitionedTable(t, `p, `qty); '
 TDENGINE = "create database d; use d; create table m (ts timestamp, price int, qty int); "
 
 # The source location of the warning is marked with a `@`.
-MISTAKES = [
+REFUSED = [
     ("for (i in 0:40) @t.append!(u)", ORDER),
     ("@tableInsert(t, u)", ORDER),
     ("@insert into t select qty, price from u", ORDER),
@@ -32,11 +32,13 @@ MISTAKES = [
     ("qty = 1; price = 2.0; for (i in 0:40) @insert into t values (qty, price)", ORDER),
     ("@insert into t (price, qty) values (u.qty, u.price)", ORDER),
     ("select price, qty from u union all @select * from u", ORDER),
-    ("select count(*) from (select price, qty from u except @select qty, price from u)", ORDER),
     (TDENGINE + "insert into @m select ts, qty, price from m;", ORDER),
-    (TDENGINE + "select price, qty from m union all @select qty, price from m;", ORDER),
     (ON_DISK + "v = table([1.0] as qty, [2] as price); @p.append!(v)", ORDER),
     ("share(streamTable(u), `s); @subscribeTable(, `s, `a, 0, append!{t}, true); flushStreaming()", ORDER),
+]  # fmt: skip
+MISTAKES = [
+    ("select count(*) from (select price, qty from u except @select qty, price from u)", ORDER),
+    (TDENGINE + "select price, qty from m union all @select qty, price from m;", ORDER),
     (SERIES.format("<[@avg(price), sum(qty)]>", "`volume`avgPrice"), METRIC),
     (SERIES.format("<[@min(price), max(price)]>", "`high`low"), METRIC),
     (SERIES.format("<[@sum(qty), avg(price)]>", "`price`qty"), METRIC),
@@ -69,8 +71,6 @@ MISTAKES = [
     ("""@temporalParse("2024-03-15T10", "yyyy-MM-dd'T'HH")""", PATTERN + 'THH"'),
     ('@temporalParse("15 March 2024", "%d %B %Y")', "`.manual date-patterns`"),
     ('@temporalParse(["", "2024-03-15", "2024-03-16"], "yyyy/MM/dd")', 'the first string is "2024-03-15"'),
-    ("""@parseJsonTable('{"heat": 1}{"Heat": 97}', schema)""", JSON),
-    ("""f = @mqtt::createJsonParser([INT, INT], `id`heat); for (i in 0:3) f('{"id": 1, "Heat": 97}')""", JSON),
     ("select @count(1) from u", "`count(*)`"),
     ("select @count(1) from u group by qty", "`count(*)`"),
     (ON_DISK + "p.append!(table([1.0] as price, [2] as qty)); select @count(1) from p", "`count(*)`"),
@@ -83,6 +83,13 @@ def test_a_mistake_gives_one_warning_with_its_location(tmp_path: Path, statement
     run = weir(tmp_path, SETUP + statement.replace("@", ""))
     assert run.returncode == 0, run.stderr
     assert re.fullmatch(rf"weir: -c:7:{statement.index('@') + 1}: warning: .*{re.escape(text)}.*\n", run.stderr)
+
+
+@pytest.mark.optimised(except_every=4)
+@pytest.mark.parametrize(("statement", "text"), REFUSED)
+def test_swapped_columns_are_refused(tmp_path: Path, statement: str, text: str) -> None:
+    run = weir(tmp_path, SETUP + statement.replace("@", ""))
+    assert run.returncode == 1 and text in run.stderr and f"-c:7:{statement.index('@') + 1}" in run.stderr, run.stderr
 
 
 def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
@@ -111,20 +118,20 @@ def test_a_metric_may_abbreviate_its_column(tmp_path: Path) -> None:
     assert weir(tmp_path, f"{SETUP}ticks.rename!(`qty, `oldCloPrice); {engine}").stderr == ""
 
 
-def test_swapped_columns_hide_no_later_loss(tmp_path: Path) -> None:
-    run = weir(tmp_path, SETUP + "for (rows in [u, table([1.0] as price, [2.5] as qty)]) t.append!(rows)")
-    assert re.findall(r"\[(.*)\]", run.stderr) == ["column-order", "lost-fraction"]
+def test_a_misplaced_column_hides_no_later_loss(tmp_path: Path) -> None:
+    script = "for (rows in [table([1] as qty, [2] as n), table([1.0] as price, [2.5] as qty)]) t.append!(rows)"
+    assert re.findall(r"\[(.*)\]", weir(tmp_path, SETUP + script).stderr) == ["column-order", "lost-fraction"]
 
 
 def test_a_warning_leaves_the_result_as_it_is(tmp_path: Path) -> None:
-    assert weir(tmp_path, SETUP + "n = tableInsert(t, u); t.price; exec count(1) from t").stdout == "[300,400]\n1\n"
+    assert weir(tmp_path, SETUP + "n = tableInsert(t, u.rename!(`price, `n)); t.price").stdout == "[300,400]\n"
 
 
-def test_renamed_columns_of_a_csv_file_get_one_notice(tmp_path: Path) -> None:
+def test_renamed_columns_of_a_csv_file_get_one_warning(tmp_path: Path) -> None:
     (tmp_path / "a.csv").write_text(",Adj Close,qty,qty\n0,1.5,2,3\n")
-    run = weir(tmp_path, 'for (i in 0:2) t = loadText("a.csv"); select * from "a.csv"')
+    run = weir(tmp_path, 'for (i in 0:2) t = loadText("a.csv")')
     changes = '"Adj Close" to `Adj_Close`, "qty" to `qty_1`'
-    assert run.stderr == f"weir: 'a.csv': columns are renamed to unique identifiers: {changes}\n"
+    assert run.stderr.count(f"warning: columns are renamed to unique identifiers: {changes};") == 1
     assert weir(tmp_path, 'loadText("a.csv", , table(`a`b`c`d as name, take(`DOUBLE, 4) as type))').stderr == ""
 
 

@@ -65,11 +65,13 @@ struct TableModel {
     return parts.keys.sorted().flatMap { parts[$0] ?? [] }
   }
 
+  func hasPartition(for row: Row) -> Bool { kind.partition(of: row) != nil }
+
   mutating func insert(_ batch: [Row]) { upsert(batch, ignoringNulls: false) }
 
   /// A table without a key takes every row.
   mutating func upsert(_ batch: [Row], ignoringNulls: Bool) {
-    for row in batch where kind.partition(of: row) != nil {
+    for row in batch {
       if kind.overwrites, let place = places[row.key] {
         if !(ignoringNulls && row.val == .min) { rows[place].val = row.val }
       } else {

@@ -78,16 +78,22 @@ private struct TableWalk {
     case 5:
       return ("t.append!(table(1 2 as id, `a`b as sym, `no`number as val))", true)
     case 6:
-      let rows = random.rows(atMost: 4)
-      rowsTouched += rows.count
-      model.insert(rows)
-      return ("insert into t values(\(TableModel.columns(rows).joined(separator: ", ")))", false)
+      let (rows, isRefused) = insertRows(atMost: 4)
+      return ("insert into t values(\(TableModel.columns(rows).joined(separator: ", ")))", isRefused)
     default:
-      let rows = random.rows(atMost: 100)
-      rowsTouched += rows.count
-      model.insert(rows)
-      return ("t.append!(\(TableModel.literal(rows)))", false)
+      let (rows, isRefused) = insertRows(atMost: 100)
+      return ("t.append!(\(TableModel.literal(rows)))", isRefused)
     }
+  }
+
+  /// A row without a partition makes its write fail, so only some batches keep such rows.
+  private mutating func insertRows(atMost count: Int) -> (rows: [TableModel.Row], isRefused: Bool) {
+    let all = random.rows(atMost: count)
+    let fitting = all.filter(model.hasPartition)
+    let rows = fitting.isEmpty || random.below(8) == 0 ? all : fitting
+    rowsTouched += rows.count
+    model.insert(rows)
+    return (rows, rows.count > fitting.count)
   }
 
   private func outcome(of statement: String) -> String? {

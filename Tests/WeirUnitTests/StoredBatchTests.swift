@@ -60,7 +60,8 @@ import WeirTables
   }
 
   private static func partitioned(_ parts: [Table]) throws -> PartitionedTable {
-    try PartitionedTable(try PartitionScheme(.value, try numbers(.int, [1, 2, 3])), parts: parts, column: "part")
+    try PartitionedTable(
+      try PartitionScheme(.value, try numbers(.int, [1, 2, 3])), parts: parts, column: "part", discards: false)
   }
 
   private typealias Statement = @Sendable (PartitionedTable) throws -> Void

@@ -107,13 +107,20 @@ class Table:
         return self.written({place: [] for place in (self.partitions if places is None else places)})
 
     def admitted(self, rows: list[tuple], policy: str) -> list[tuple]:
-        """Drops the rows that belong to no partition. `policy` is the setting `newValuePartitionPolicy`."""
+        """Refuses rows without a partition, or drops those that `skip` skips. `policy` is `newValuePartitionPolicy`."""
         if policy != "skip":
             for level, position in self.levels:
                 if level.kind == "VALUE" and any(level.place(row[position]) is None for row in rows):
                     raise Refusal("a VALUE level takes no null (S01001)")
         if policy == "fail" and any(map(self.lacks_value, rows)):
             raise Refusal("a value has no partition, and the policy is `fail`")
+        for row in rows:
+            for level, position in self.levels:
+                place = level.place(row[position])
+                if level.kind == "VALUE" and policy == "skip" and place not in level.given:
+                    break
+                if place is None:
+                    raise Refusal("a row lies outside of the partition scheme")
         return [row for row in rows if self.place(row) is not None and (policy == "add" or not self.lacks_value(row))]
 
     def appended(self, rows: list[tuple]) -> "Table":

@@ -229,7 +229,7 @@ def test_a_loop_gets_one_notice_of_renamed_columns() -> None:
     for day in range(3):
         write(f"{day}.csv", "Adj Close\n1\n")
     script = 'for (day in 0:3) t = loadText(string(day) + ".csv")'
-    assert run(script, "allWarningsAsErrors=true")[1].count("columns are renamed") == 1
+    assert run(script)[1].count("columns are renamed") == 1
     assert run(script, "disabledWarnings=renamed-columns") == ([], "")
 
 

@@ -106,7 +106,7 @@ def test_a_chunk_that_is_gone_only_warns() -> None:
     script = """chunk = exec chunkId from getChunksMeta(); triggerTSDBCompaction(chunk)
         dropDatabase("dfs://d"); triggerTSDBCompaction(chunk)"""
     done = weir("--home", "home", "-c", script)
-    assert done.returncode == 0 and done.stderr.count("no such `chunkId`") == 1
+    assert done.returncode == 0 and done.stderr.count("no `chunkId`") == 1
 
 
 def test_a_compaction_keeps_rows_without_the_last_column_possible() -> None:
@@ -118,7 +118,7 @@ def test_a_compaction_keeps_rows_without_the_last_column_possible() -> None:
 @pytest.mark.parametrize(
     ("options", "call", "reason"),
     [
-        ([], 'triggerTSDBCompaction("any")', "no such `chunkId`"),
+        ([], 'triggerTSDBCompaction("any")', "no `chunkId`"),
         ([], "triggerPKEYCompaction(NULL)", "not compacted"),
         (["--read-only"], "triggerTSDBCompaction(chunk)", "--read-only"),
         ([], "transaction { triggerTSDBCompaction(chunk) }", "transaction"),
@@ -130,12 +130,12 @@ def test_a_compaction_keeps_rows_without_the_last_column_possible() -> None:
         ),
     ],
 )
-def test_a_call_that_cannot_compact_only_warns(options: list[str], call: str, reason: str) -> None:
+def test_a_call_that_cannot_compact_fails(options: list[str], call: str, reason: str) -> None:
     create("TSDB", 100)
     before = contents(Path("home/dfs"))
     script = f"chunk = (exec chunkId from getChunksMeta())[0]\n{call}\nprint(`done)"
-    done = weir("--home", "home", "--warnings-as-errors", *options, "-c", script)
-    assert done.stdout == "done\n" and reason in done.stderr and "[skipped-compaction]" in done.stderr
+    done = weir("--home", "home", *options, "-c", script)
+    assert done.returncode == 1 and reason in done.stderr and "not compacted" in done.stderr
     assert contents(Path("home/dfs")) == before
 
 

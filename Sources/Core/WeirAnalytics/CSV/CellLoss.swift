@@ -2,8 +2,10 @@ import WeirTables
 
 /// The ways in which a cell of a file can differ from the value that its column gets.
 package enum CellLoss: Int, CaseIterable {
-  /// The value is null or infinite.
+  /// A cell without digits is null.
   case nulled
+  /// A cell with digits is null or infinite, or loses some of them. This loss is refused.
+  case unfit
   /// Words or units around a number are dropped, as in `error 404` and `1.5M`.
   case cut
   /// Digits of a number or a time are dropped.
@@ -15,13 +17,14 @@ package enum CellLoss: Int, CaseIterable {
   package func loss(count: Int, column: String, type: ElementType, example: String, remedy: String = "") -> Loss {
     let kind: Warning =
       switch self {
-      case .nulled: .lostValue
+      case .nulled, .unfit: .lostValue
       case .cut: .cutString
       case .rounded: type.isTemporal ? .lostTime : .lostFraction
       }
     return Loss(
       kind, count: count, target: "the \(type.name) column `\(column)`", example: example,
-      hint: "choose another type\(type.isTemporal ? " or `format`" : "") in the schema" + remedy)
+      hint: "choose another type\(type.isTemporal ? " or `format`" : "") in the schema" + remedy,
+      isRefused: self == .unfit)
   }
 
   /// The loss of a cell that was read as a `type`; nil if the value says all that the cell does.
@@ -34,7 +37,8 @@ package enum CellLoss: Int, CaseIterable {
       let isZero: Bool =
         !type.isNumber && bytes.first == 48 && !bytes.contains { $0 &- 49 <= 8 || $0 > 58 && !type.isTemporal }
       if isZero || Self.isMissing(bytes, as: type) { return nil }
-      self = .nulled
+      // An error of a spreadsheet, such as `#DIV/0!`, is no number.
+      self = bytes.first != UInt8(ascii: "#") && bytes.contains { $0 &- 48 <= 9 } ? .unfit : .nulled
     } else if type.isTemporal {
       try self.init(time: bytes, as: type, pattern: pattern)
     } else if type.isNumber || type == .bool && bytes.count > 1 && bytes[0] <= 57 {
@@ -66,7 +70,7 @@ package enum CellLoss: Int, CaseIterable {
     if type.isFloating, bytes.count > 38 || bytes.contains(where: { $0 | 32 == UInt8(ascii: "e") }),
       let value = NumberScan.slowDouble(bytes), type == .float ? Float(value).isInfinite : value.isInfinite
     {
-      self = .nulled
+      self = .unfit
       return
     }
     if type.isFloating, marks > 0, bytes.allSatisfy({ $0 &- 48 <= 9 || $0 &- 44 <= 2 }) { return nil }
@@ -83,7 +87,7 @@ package enum CellLoss: Int, CaseIterable {
       self = isCut ? .cut : .rounded
     } else {
       guard !isPlain else { return nil }
-      self = .cut
+      self = Loss.dropsDigits(of: String(decoding: bytes, as: UTF8.self), as: type) ? .unfit : .cut
     }
   }
 

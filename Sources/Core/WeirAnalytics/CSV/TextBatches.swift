@@ -29,9 +29,7 @@ package final class TextBatches {
   package private(set) var faults = TextFaults()
   package var warnings: [TextWarning] { TextLoader.warnings(loaders, columns[0]) }
 
-  package func notices(tellsRenaming: (String) -> Bool) -> [String] {
-    TextLoader.notices(loaders, columns[0], tellsRenaming: tellsRenaming)
-  }
+  package var notices: [String] { TextLoader.notices(loaders, columns[0]) }
 
   /// Runs `body` again as long as a late cell widens a type in its call of `forEach`.
   package func untilTypesFit<Value>(_ body: () throws -> Value) throws -> Value {

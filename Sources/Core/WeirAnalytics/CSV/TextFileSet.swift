@@ -48,11 +48,10 @@ package struct TextFileSet: Sendable {
   private static let misfits = Mutex<[ByteKey: [String: ColumnSample]]>([:])
 
   /// A file that cannot be read, or shares no column with those before it, fails only when its part is read.
-  /// - Parameter tellsRenaming: see `TextLoader.notices`.
   /// - Throws: the error of the first file, if none can be read.
   /// - Precondition: there is a path.
   package init(
-    _ paths: [String], _ format: TextFormat, on host: Host, skipsBlankFiles: Bool, tellsRenaming: (String) -> Bool
+    _ paths: [String], _ format: TextFormat, on host: Host, skipsBlankFiles: Bool
   ) throws {
     precondition(!paths.isEmpty, "a set of no files")
     (self.format, self.host) = (format, host)
@@ -98,7 +97,7 @@ package struct TextFileSet: Sendable {
         if let forms = known[columns[index].name] { _ = columns[index].widen(by: forms) }
       }
     }
-    notices = TextLoader.notices([first], columns, tellsRenaming: tellsRenaming) + notices
+    notices = TextLoader.notices([first], columns) + notices
     warnings = TextLoader.warnings([first], columns) + union.zoneWarnings
   }
 

@@ -4,12 +4,8 @@ import WeirTables
 extension TextLoader {
   static let noticesMax = 8
 
-  /// - Parameters:
-  ///   - columns: as they are read from each of the files.
-  ///   - tellsRenaming: returns whether to give a notice for these changes of names.
-  package static func notices(
-    _ loaders: [TextLoader], _ columns: [TextColumn], tellsRenaming: (String) -> Bool
-  ) -> [String] {
+  /// - Parameter columns: as they are read from each of the files.
+  package static func notices(_ loaders: [TextLoader], _ columns: [TextColumn]) -> [String] {
     var notices: [String] = []
     if let loader = loaders.first(where: \.hasRowNames) {
       notices.append(
@@ -24,9 +20,6 @@ extension TextLoader {
       }
       notices.append("\(location(of: cell, in: loaders)): \(text)")
     }
-    if let changes = loaders[0].renamings(columns), tellsRenaming(changes) {
-      notices.insert("'\(loaders[0].path)': columns are renamed to unique identifiers: \(changes)", at: 0)
-    }
     notices = loaders.flatMap { $0.input.notices() } + notices + loaders.compactMap(\.emptyRecordsNotice)
     guard notices.count > noticesMax else { return notices }
     return notices.prefix(noticesMax) + [
@@ -35,7 +28,7 @@ extension TextLoader {
   }
 
   /// Names the first columns whose names differ from the header. Columns of a schema or a target table are left out.
-  private func renamings(_ columns: [TextColumn]) -> String? {
+  func renamings(_ columns: [TextColumn]) -> String? {
     let changes = columns.compactMap { column -> String? in
       guard column.sample != nil, !column.isPreferred, writtenNames.indices.contains(column.index) else { return nil }
       let written = ForeignBytes.text(writtenNames[column.index])

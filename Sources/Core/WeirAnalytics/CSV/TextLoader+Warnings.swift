@@ -6,6 +6,12 @@ extension TextLoader {
   @inline(never)
   package static func warnings(_ loaders: [TextLoader], _ columns: [TextColumn]) -> [TextWarning] {
     var warnings: [TextWarning] = loaders.flatMap(\.layoutWarnings)
+    if let changes = loaders[0].renamings(columns) {
+      warnings.append(
+        TextWarning(
+          kind: .renamedColumns, text: "columns are renamed to unique identifiers: \(changes)",
+          hint: "a `schema` or `rename!` gives them other names"))
+    }
     for column in columns where column.type.hasDate {
       guard let cell = column.shortYear else { continue }
       let location: String = location(of: cell, in: loaders)

@@ -29,6 +29,9 @@ package final class JSONTape: JSONBuilder {
   private var name = TextBytes(start: nil, count: 0)
   private var unescapedStrings: [UnsafeMutablePointer<UInt8>] = []
 
+  /// The result of `distinctNames`.
+  private var names: [String]?
+
   package init(_ source: StringVector) { self.source = source }
 
   deinit { for bytes in unescapedStrings { bytes.deallocate() } }
@@ -103,6 +106,17 @@ package final class JSONTape: JSONBuilder {
       members.append(JSONValue.Member(name: String(decoding: tokens[$0].name, as: UTF8.self), value: value(at: $0)))
     }
     return members
+  }
+
+  /// The names of the members of the objects that `parseObjects` has returned.
+  package func distinctNames(of objects: [Int]) -> [String] {
+    if let names { return names }
+    var found: Set<String> = []
+    for object in objects {
+      forEachChild(of: object) { found.insert(String(decoding: tokens[$0].name, as: UTF8.self)) }
+    }
+    names = found.sorted()
+    return names ?? []
   }
 
   func isTrue(_ index: Int) -> Bool { tokens[index].bytes[0] == UInt8(ascii: "t") }

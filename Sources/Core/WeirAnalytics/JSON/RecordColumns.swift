@@ -39,9 +39,12 @@ package struct RecordColumns {
   /// The column after that of the last member. Messages mostly list their members in the order of the columns.
   private var expected = 0
   private var failure: (any Error)?
-  private var hasSkippedMember = false
-  /// Whether an object of the last JSON message lacks a column, while the message has a member of another name.
-  package private(set) var mayHaveMisspelling = false
+  /// For each skipped name, the column that it resembles.
+  private var resembled: [String: Int?] = [:]
+  /// The members of the present object that resemble a column. One counts if the object has no member for that column.
+  private var substitutes: [(column: Int, name: String, value: [UInt8], isQuoted: Bool)] = []
+  /// Whether the next value is that of the last substitute.
+  private var awaitsSubstitute = false
 
   package init(_ fields: [Field], times: RecordTimes) throws {
     self.fields = fields
@@ -61,13 +64,13 @@ package struct RecordColumns {
     return try zip(full, fields).map { try $1.type == .symbol && !$1.isExact ? $0.cast(to: .symbol) : $0 }
   }
 
-  /// Adds an object, or an array of objects. A missing member is null, and members of other names are skipped.
+  /// Adds an object, or an array of objects. A missing member is null. Members of other names are skipped, unless
+  /// they resemble a missing one.
   /// - Throws: `.value`
   package mutating func add(json bytes: TextBytes) throws {
     depth = 0
     failure = nil
-    hasSkippedMember = false
-    mayHaveMisspelling = false
+    (substitutes, awaitsSubstitute) = ([], false)
     try addWhole { records in
       try JSONParser.read(bytes, into: &records)
       if let failure = records.failure { throw failure }
@@ -170,6 +173,7 @@ extension RecordColumns: JSONBuilder {
     if depth == 0 { recordDepth = isObject ? 1 : 2 }
     if depth == recordDepth - 1, !isObject { failAsNoRecord() }
     if depth == recordDepth, let column { fail("`\(fields[column].name)` must be no object or array") }
+    if exchange(&awaitsSubstitute, with: false) { substitutes.removeLast() }
     column = nil
     depth += 1
   }
@@ -178,11 +182,24 @@ extension RecordColumns: JSONBuilder {
     guard depth == recordDepth else { return }
     let isExpected = expected < names.count && names[expected].elementsEqual(bytes)
     column = isExpected ? expected : names.firstIndex { $0.elementsEqual(bytes) }
-    if let column { expected = column + 1 } else { hasSkippedMember = true }
+    if let column { expected = column + 1 } else { skip(String(decoding: bytes, as: UTF8.self)) }
+  }
+
+  private mutating func skip(_ name: String) {
+    if resembled[name] == nil {
+      resembled.updateValue(fields.firstIndex { Misspelling.isLikely(name, of: $0.name) }, forKey: name)
+    }
+    guard case let index?? = resembled[name] else { return }
+    substitutes.append((index, name, [], false))
+    awaitsSubstitute = true
   }
 
   private mutating func add(value bytes: TextBytes, isQuoted: Bool) {
     guard depth >= recordDepth else { return failAsNoRecord() }
+    if exchange(&awaitsSubstitute, with: false) {
+      substitutes[substitutes.count - 1].value = Array(bytes)
+      substitutes[substitutes.count - 1].isQuoted = isQuoted
+    }
     guard let index = column.take(), failure == nil else { return }
     guard columns[index].count == rowCount else { return fail("an object has `\(fields[index].name)` twice") }
     do { try append(bytes, to: index, isQuoted: isQuoted) } catch { failure = error }
@@ -193,7 +210,7 @@ extension RecordColumns: JSONBuilder {
   mutating func addNull() { add(value: TextBytes(start: nil, count: 0), isQuoted: false) }
 
   mutating func add(_ flag: Bool) {
-    let isText = column.map { fields[$0].type.isLiteral } == true
+    let isText = (awaitsSubstitute ? substitutes.last?.column : column).map { fields[$0].type.isLiteral } == true
     var text: String = isText ? String(flag) : flag ? "1" : "0"
     text.withUTF8 { add(string: $0) }
   }
@@ -203,13 +220,17 @@ extension RecordColumns: JSONBuilder {
   mutating func endObject(count: Int) throws {
     depth -= 1
     guard depth == recordDepth - 1, failure == nil else { return }
+    while let (index, name, value, isQuoted) = substitutes.popLast() {
+      guard columns[index].count == rowCount else { continue }
+      try Misspelling.requireSameLetters(key: name, column: fields[index].name)
+      try value.withUnsafeBufferPointer { try append($0, to: index, isQuoted: isQuoted) }
+    }
     var missingCount = 0
     for column in columns where column.count == rowCount {
       try column.append(.null(column.type, scale: column.scale))
       missingCount += 1
     }
     if missingCount == columns.count { fail("an object has none of the parser's columns") }
-    if missingCount > 0, hasSkippedMember { mayHaveMisspelling = true }
     rowCount += 1
     expected = 0
   }

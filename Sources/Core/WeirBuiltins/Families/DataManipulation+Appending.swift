@@ -25,11 +25,13 @@ extension StandardCatalog {
       return call[0].copy()
     },
     Builtin("join(X, Y)") { call in
+      if let first = call[0].vector, let added = call[1].vector, case let typed = try first.preceding(added),
+        typed !== first
+      {
+        return try Joining.joined(.vector(typed), call[1])
+      }
       let joined = try Joining.joined(call[0], call[1])
       if let vector = joined.vector { try Loss.check(call[1], joinedTo: vector, by: "join") }
-      if let first = call[0].vector, let added = call[1].vector, joined.vector?.type.isLiteral == true {
-        try Loss.check(added, following: first, in: "vector")
-      }
       return joined
     },
     Builtin("join!(mutable X, Y)") { call in

@@ -173,7 +173,6 @@ enum Layout {
   }
 
   private static func checkOrder(of tables: [Table], into target: Table, _ call: borrowing Call) throws {
-    guard call.isCheckDue() else { return }
     let names = target.columnNames
     for table in tables { try call.session.checkColumnOrder(table.columnNames, into: names, at: call.span) }
   }
@@ -191,6 +190,7 @@ enum Layout {
       for (index, column) in other.columns.enumerated() {
         let place = byName ? names.firstIndex(of: other.names[index]) : index
         if let place {
+          columns[place] = try columns[place].preceding(column)
           let all = others.lazy.filter { $0.rowCount > 0 }.compactMap { table in
             (byName ? table.names.firstIndex(of: other.names[index]) : index).flatMap {
               $0 < table.columns.count ? table.columns[$0].type : nil
@@ -200,7 +200,6 @@ enum Layout {
             columns[place] = column.sharingHeader()
           } else if !column.isEmpty {
             try Loss.check(.vector(column), joinedTo: columns[place], by: "unionAll")
-            try Loss.check(column, following: columns[place], in: "column `\(names[place])`")
             try columns[place].append(contentsOf: try column.asNulls(like: columns[place]) ?? column)
           }
         } else {

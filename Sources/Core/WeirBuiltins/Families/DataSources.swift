@@ -65,7 +65,7 @@ extension StandardCatalog {
         let described = try TextArguments.columns(call, .textChunkDS, &loaders)
         let columns: [[TextColumn]] = try zip(loaders, described).map { try $0.read($1) }
         try TextArguments.report(TextLoader.warnings(loaders, columns[0]), nil, call)
-        call.session.site.notifyOnce(TextLoader.notices(loaders, columns[0], tellsRenaming: call.renamingFilter))
+        call.session.site.notifyOnce(TextLoader.notices(loaders, columns[0]))
         let isURL: Bool = URLPath.isSupported(inputs[0].path)
         let sources = zip(loaders, columns).flatMap { loader, columns in
           TextPartSource.make(isURL ? loader.heldParts(of: size << 20) : loader.parts(of: size << 20), columns)

@@ -58,6 +58,12 @@ extension Call {
   /// Whether an argument was passed, and is not NULL.
   package func isGiven(_ index: Int) -> Bool { has(index) && !self[index].isVoid }
 
+  /// Whether the settings let a partitioned table in memory discard the rows outside of its scheme.
+  func discardsStrayRows(of scheme: PartitionScheme) -> Bool {
+    let configuration: Configuration = session.site.settings.configuration
+    return configuration.allowsMissingPartitions ?? (scheme.kind == .value && configuration.newValues == .skip)
+  }
+
   /// Shows warnings about this call, each once in a session.
   package func warn(_ texts: [String]) {
     let function = name

@@ -230,18 +230,19 @@ enum DatabaseCreation {
   private static func partitioned(
     _ call: borrowing Call, _ scheme: PartitionScheme, by column: String
   ) throws -> PartitionedTable {
+    let discards: Bool = call.discardsStrayRows(of: scheme)
     guard let tuple = call[1].tuple else {
       let template = try model(call)
       guard !template.kind.isStream, template.kind != .multiVersion else {
         throw KernelError.value("The number of tables must equal the number of partitions.")
       }
-      return try PartitionedTable(scheme, like: template, column: column)
+      return try PartitionedTable(scheme, like: template, column: column, discards: discards)
     }
     let tables = try (0..<tuple.count).map { place in
       guard let table = tuple.cell(at: place).table else { throw call.expected(1, "a table or a tuple of tables") }
       return table
     }
-    return try PartitionedTable(scheme, parts: tables, column: column)
+    return try PartitionedTable(scheme, parts: tables, column: column, discards: discards)
   }
 
   // MARK: loadTable

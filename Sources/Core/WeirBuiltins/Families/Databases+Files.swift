@@ -98,7 +98,8 @@ package enum DatabaseLoading {
         throw KernelError.arguments("a table in memory is partitioned by one column, got \(columns.count)")
       }
       if sortColumns != nil { try call.warnOfIgnored(["sortColumns"], "the table is in memory") }
-      let table = try PartitionedTable(scheme, like: rows, column: columns[0])
+      let table = try PartitionedTable(
+        scheme, like: rows, column: columns[0], discards: call.discardsStrayRows(of: scheme))
       try table.append(rows.snapshot.columns)
       return Cell(object: table, kind: .resource)
     }
@@ -125,8 +126,8 @@ package enum DatabaseLoading {
     return Cell(object: table, kind: .resource)
   }
 
-  /// Warns that a column of the existing table gets values as strings, if it has only nulls so far.
-  static func warnIfOnlyNulls(_ column: Int, _ call: borrowing Call) throws {
+  /// Refuses numbers and times for a string column of the existing table, if it has only nulls so far.
+  static func refuseIfOnlyNulls(_ column: Int, _ call: borrowing Call) throws {
     let table: DatabaseTable = try call.session.databases.table(try call.string(1), in: DatabasePaths.database(call, 0))
     guard try AccessGate.permits(.read, to: table.secured) else { return }
     let view: any PartitionView = try table.partitions()
@@ -136,10 +137,9 @@ package enum DatabaseLoading {
     let hasOnlyNulls: Bool = filled.reversed().allSatisfy { (try? view.open($0).column(column).hasOnlyNulls) ?? false }
     guard hasOnlyNulls else { return }
     let name: String = view.shape.names[column]
-    try call.warn(
-      .nullColumn, "values are converted to strings for the column `\(name)`, which has only nulls",
-      hint: "a file's empty column is read as strings; give its type in a `schema` when the table is created",
-      subject: name)
+    throw KernelError(
+      refusing: .nullColumn, "the file has numbers or times for the string column `\(name)`, which has only nulls",
+      spelling: "a file's empty column is read as strings; give the type of the column in a `schema`")
   }
 
   /// An existing table keeps its own partitioning and sort columns.
@@ -209,7 +209,7 @@ package enum DatabaseLoading {
       return table
     case .batches(let batches):
       try batches.forEach { try add($0.snapshot) }
-      call.session.site.notifyOnce(batches.notices(tellsRenaming: call.renamingFilter))
+      call.session.site.notifyOnce(batches.notices)
       try TextArguments.report(batches.warnings, batches.faults, call)
     case .parts(let count, let read):
       for index in 0..<count {

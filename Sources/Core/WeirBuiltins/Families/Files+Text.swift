@@ -60,13 +60,6 @@ extension StandardCatalog {
   ]
 }
 
-extension Call {
-  /// The argument `tellsRenaming` of `TextLoader.notices`. A loop over files with one header gets one notice.
-  var renamingFilter: (String) -> Bool {
-    { [session, span] in session.wantsNotice(.renamedColumns, about: $0, at: span) }
-  }
-}
-
 /// The arguments of the functions that read and write text files.
 enum TextArguments {
   /// Which argument of a function is which.
@@ -108,7 +101,7 @@ enum TextArguments {
     let (loaders, described) = try describe(inputs, call, places, for: target)
     let (names, columns, read, faults) = try TextLoader.load(loaders, described)
     if places.isStored { try faults.requireTimes() }
-    call.session.site.notifyOnce(TextLoader.notices(loaders, read, tellsRenaming: call.renamingFilter))
+    call.session.site.notifyOnce(TextLoader.notices(loaders, read))
     try report(TextLoader.warnings(loaders, read), faults, call)
     try store(faults.rejects, call, places)
     // Reading takes several times the memory of what is read.
@@ -139,7 +132,7 @@ enum TextArguments {
     if let target, target.columns.count == described[0].count {
       for file in described.indices { fit(&described[file], to: target) }
       for (index, column) in described[0].enumerated() where column.turnsValuesIntoStrings {
-        try DatabaseLoading.warnIfOnlyNulls(targetIndices(described[0], target)[index], call)
+        try DatabaseLoading.refuseIfOnlyNulls(targetIndices(described[0], target)[index], call)
       }
     } else if target == nil, places.isStored {
       let keys: [String] = try DatabaseLoading.textKeys(call)
@@ -164,7 +157,7 @@ enum TextArguments {
     }
     let loaders = try loaders(inputs, call, places)
     let columns: [TextColumn] = try union(of: loaders, call).columns
-    call.session.site.notifyOnce(TextLoader.notices(loaders, columns, tellsRenaming: call.renamingFilter))
+    call.session.site.notifyOnce(TextLoader.notices(loaders, columns))
     try report(TextLoader.warnings(loaders, columns), nil, call)
     return (columns.map(\.name), columns.map(\.type.name))
   }

@@ -65,10 +65,10 @@ extension StandardCatalog {
         texts, isExact: isExact, call.session.host.threads, notObjects: call.invalid(0, "must hold JSON objects"))
       let schema = call.has(1) && !call[1].isVoid ? try call.table(1) : nil
       if let schema { try call.checkDatePatterns(in: schema) }
-      let columns = try schema.map(JSONColumn.read) ?? messages.table()
+      let columns =
+        try schema.map { try JSONColumn.read($0, checksKeys: !isExact || !call.isGiven(2)) } ?? messages.table()
       if schema != nil {
         _ = try messages.fill(columns)
-        try JSONColumn.checkKeys(columns, isExact: isExact, call) { try messages.object(at: $0) }
         try JSONColumn.reportLosses(columns, call)
       }
       return .table(try Table(names: columns.map(\.name), columns: columns.map(\.values)))

@@ -35,34 +35,15 @@ extension StandardCatalog {
     guard call[0].vector == nil || call[1].vector == nil || left.count == right.count else {
       throw KernelError.shape("nullIf: `X` and `Y` must be of equal length, got \(left.count) and \(right.count)")
     }
+    let types: [ElementType] = [left.type, right.type]
     let isComparable =
-      left.type == right.type || [left.type, right.type].allSatisfy { $0.isLiteral || $0 == .char }
-    if !isComparable { try reportKeptValues(call, left.type, right.type) }
+      left.type == right.type || types.allSatisfy { $0.isLiteral || $0 == .char }
+      || types.allSatisfy { $0.isNumeric || $0.isDecimal }
     let equal = isComparable ? try OperatorKernel.apply(.equal, call[0], call[1]) : .bool(false)
     let flags = try equal.vector ?? Vector.repeating(equal, count: rows)
     let (isEqual, step) = (flags.pointer(Int8.self), call[0].vector == nil ? 0 : 1)
     let places = try withExtendedLifetime(flags) { try (0..<rows).mapRows { isEqual[$0] == 1 ? -1 : $0 * step } }
     let result = try left.gather(places)
     return isList ? .vector(result) : result.cell(at: 0)
-  }
-
-  /// Warns of `nullIf(2.5 -200.0, -200)`, which replaces nothing because the types differ.
-  private static func reportKeptValues(_ call: borrowing Call, _ own: ElementType, _ other: ElementType) throws {
-    guard [own, other].allSatisfy({ $0.isNumeric || $0.isDecimal }) else { return }
-    // Numbers that cannot be compared, as after an overflow of a decimal's scale, are not equal.
-    guard let equal = try? OperatorKernel.apply(.equal, call[0], call[1]) else { return }
-    let flags: Vector = try equal.vector ?? Vector.repeating(equal, count: 1)
-    let values: Vector = try call.vectorOrScalar(0)
-    let isEqual: UnsafeMutablePointer<Int8> = flags.pointer(Int8.self)
-    let step: Int = call[0].vector == nil ? 0 : 1
-    let count: Int = withExtendedLifetime(flags) {
-      (0..<flags.count).count { isEqual[$0] == 1 && !values.isNull(at: $0 * step) }
-    }
-    guard count > 0 else { return }
-    let cast: String = own.name.lowercased() + (own.isDecimal ? "(y, \(values.scale))" : "(y)")
-    try call.report(
-      Loss(
-        .keptPlaceholder, count: count, target: "`nullIf`, because \(own.name) differs from \(other.name)",
-        example: nil, hint: "give both arguments one type, as in `nullIf(x, \(cast))`"))
   }
 }

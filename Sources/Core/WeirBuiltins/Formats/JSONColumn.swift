@@ -16,6 +16,8 @@ struct JSONColumn {
   var zone: TimeZone?
   /// Nil for a type that was found in the values, and so holds them all.
   private var losses: Losses?
+  /// The names of all columns of a schema, against which other keys are checked; nil to skip all other keys.
+  private var siblings: Set<String>?
 
   private final class Losses {
     var byKind: [Loss?] = CellLoss.allCases.map { _ in nil }
@@ -36,17 +38,20 @@ struct JSONColumn {
   }
 
   /// The columns that a table of `name`, `type` and maybe `format` describes.
-  static func read(_ schema: Table) throws -> [JSONColumn] {
+  /// - Parameter checksKeys: false if a key in another case is meant to be another key.
+  static func read(_ schema: Table, checksKeys: Bool = true) throws -> [JSONColumn] {
     let rows = schema.snapshot
     guard let names = rows.columnIndex("name"), let types = rows.columnIndex("type") else {
       throw KernelError.value("the schema must have the columns `name` and `type`")
     }
     let formats = rows.columnIndex("format").map { rows.columns[$0] }
+    let all: Set<String> = Set((0..<rows.rowCount).map { rows.columns[names].text(at: $0) })
     return try (0..<rows.rowCount).mapRows { row in
       var column = try JSONColumn(
         rows.columns[names].text(at: row), typeName: rows.columns[types].text(at: row),
         format: formats?.text(at: row) ?? "")
       if !column.type.isLiteral { column.losses = Losses() }
+      if checksKeys { column.siblings = all }
       return column
     }
   }
@@ -60,7 +65,14 @@ struct JSONColumn {
 
   /// Reads the member of each object. Several threads may call it at once.
   func part(of objects: [Int], in tape: JSONTape, isExact: Bool) throws -> Part {
-    let members: [Int] = tape.members(named: name, of: objects, isExact: isExact)
+    var members: [Int] = tape.members(named: name, of: objects, isExact: isExact)
+    for key in siblings != nil && members.contains(-1) ? tape.distinctNames(of: objects) : [] where resembles(key) {
+      let others: [Int] = tape.members(named: key, of: objects, isExact: true)
+      for row in members.indices where members[row] < 0 && others[row] >= 0 {
+        try Misspelling.requireSameLetters(key: key, column: name)
+        members[row] = others[row]
+      }
+    }
     if pattern == nil, zone == nil, values.storage != .any, Shortcut.largeKernels.isOn,
       let part = try isArray ? tape.lists(members, as: type) : tape.column(members, as: type)
     {
@@ -93,27 +105,10 @@ struct JSONColumn {
   /// Reports the values that the types of a schema have not kept.
   static func reportLosses(_ columns: [JSONColumn], _ call: borrowing Call) throws {
     for column in columns {
-      for case let loss? in column.losses?.byKind ?? [] { try call.report(loss) }
-    }
-  }
-
-  /// Warns of an object that has filled a column with a null because it misspells the key.
-  /// - Parameter object: returns the members of a row. It gets ascending rows.
-  static func checkKeys(
-    _ columns: [JSONColumn], isExact: Bool, _ call: borrowing Call, object: (Int) throws -> [JSONValue.Member]
-  ) throws {
-    let sparse: [Vector] = columns.map(\.values).filter(\.hasNull)
-    guard let rowCount = sparse.first?.count, call.isCheckDue() else { return }
-    let incomplete = Array((0..<rowCount).lazy.filter { row in sparse.contains { $0.isNull(at: row) } }.prefix(1000))
-    let spelling = { (name: String) in isExact ? name : name.lowercased() }
-    var checked: Set<[String]> = []
-    for row in incomplete {
-      let keys = try object(row).map { spelling($0.name) }
-      guard checked.insert(keys).inserted else { continue }
-      if let (text, hint) = Misspelling.warning(keys: keys, columns: columns.map { spelling($0.name) }) {
-        return try call.warn(.jsonKey, text, hint: hint)
+      for case let loss? in column.losses?.byKind ?? [] {
+        try loss.throwIfRefused()
+        try call.report(loss)
       }
-      if checked.count == 16 { return }
     }
   }
 
@@ -175,7 +170,18 @@ struct JSONColumn {
   /// - Returns: whether the column, if its type was found, holds the value as it is.
   private func add(_ members: [JSONValue.Member], isExact: Bool) throws -> Bool {
     let wanted = isExact ? name : name.lowercased()
-    return try add(members.last { (isExact ? $0.name : $0.name.lowercased()) == wanted }?.value ?? .null)
+    if let own = members.last(where: { (isExact ? $0.name : $0.name.lowercased()) == wanted }) {
+      return try add(own.value)
+    }
+    guard let other = members.last(where: { resembles($0.name) }) else { return try add(.null) }
+    try Misspelling.requireSameLetters(key: other.name, column: name)
+    return try add(other.value)
+  }
+
+  /// Whether a key names no column of the schema, and is probably meant for this one.
+  private func resembles(_ key: String) -> Bool {
+    guard let siblings, !siblings.contains(key), Misspelling.isLikely(key, of: name) else { return false }
+    return !siblings.contains { $0 != name && $0.lowercased() == key.lowercased() }
   }
 
   private func add(_ value: JSONValue) throws -> Bool {
@@ -214,7 +220,8 @@ struct JSONColumn {
       : type.category == .integral && type != .char && text.utf8.contains { $0 > 57 || $0 == UInt8(ascii: ",") }
     let loss: CellLoss? =
       try isCut && !isNull
-      ? .cut : text.withUTF8 { try CellLoss($0, isNull: isNull, as: type, scale: scale, pattern: pattern) }
+      ? Loss.dropsDigits(of: text, as: type) ? .unfit : .cut
+      : text.withUTF8 { try CellLoss($0, isNull: isNull, as: type, scale: scale, pattern: pattern) }
     if let loss { count(loss, value) }
     return cell
   }

@@ -32,11 +32,10 @@ enum JSONFiles {
     }
     let union: FileUnion = schema == nil && files.count > 1 ? Self.union(of: files, inputs) : FileUnion()
     if let warning = union.warning() { try TextArguments.report([warning], nil, call) }
-    var columns = try schema.map(JSONColumn.read) ?? JSONColumn.find(objects[...], isExact: true)
+    var columns = try schema.map { try JSONColumn.read($0) } ?? JSONColumn.find(objects[...], isExact: true)
     for index in columns.indices { columns[index].zone = zone }
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
     _ = try JSONColumn.fill(columns, objects, isExact: true)
-    if schema != nil { try JSONColumn.checkKeys(columns, isExact: true, call) { objects[$0] } }
     try JSONColumn.reportLosses(columns, call)
     if schema == nil { notices += mixedColumnNotices(objects, location: location) }
     let vectors = try columns.map { column -> Vector in
@@ -100,7 +99,7 @@ enum JSONFiles {
       if let rows = rows(ofColumns: members) { return rows }
       if let rows = documents[0].member("data")?.elements,
         rows.allSatisfy({ if case .object = $0 { true } else { false } }),
-        !rows.isEmpty, try schema.map(JSONColumn.read)?.contains(where: { $0.name == "data" }) != true
+        !rows.isEmpty, try schema.map({ try JSONColumn.read($0) })?.contains(where: { $0.name == "data" }) != true
       {
         documents = rows
         if members.count > 1 {

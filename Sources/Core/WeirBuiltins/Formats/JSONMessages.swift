@@ -14,8 +14,6 @@ final class JSONMessages {
   private let batchRows: Int = ExecutionMode.size(512, eager: 2)
   /// The batch that was last read outside of `fill`.
   private var cached: (index: Int, batch: Batch)?
-  /// The row at which the objects of each batch begin, after `fill`.
-  private var firstRows: [Int] = []
 
   /// - Parameter notObjects: is thrown for a document that is no object or array of objects.
   init(_ texts: StringVector, isExact: Bool, _ threads: any Threads, notObjects: any Error) {
@@ -53,20 +51,12 @@ final class JSONMessages {
       let (tape, objects) = try batch(index, caches: false)
       return (objects.count, try columns.map { try $0.part(of: objects, in: tape, isExact: isExact) })
     }
-    firstRows = [0]
-    for (index, batch) in batches.enumerated() { firstRows.append(firstRows[index] + batch.rowCount) }
+    let rowCount: Int = batches.reduce(0) { $0 + $1.rowCount }
     let misfits: [Int] = try threads.mapParallel(columns.count) { column in
-      try columns[column].values.reserve(firstRows[batches.count])
+      try columns[column].values.reserve(rowCount)
       return try batches.count { try !columns[column].append($0.parts[column]) }
     }
     return misfits.allSatisfy { $0 == 0 }
-  }
-
-  /// Returns the members of a row that `fill` has added.
-  func object(at row: Int) throws -> [JSONValue.Member] {
-    let index: Int = firstRows.partitionPoint(where: { $0 <= row }) - 1
-    let (tape, objects) = try batch(index, caches: true)
-    return tape.members(of: objects[row - firstRows[index]])
   }
 
   private func objects(limit: Int) throws -> [[JSONValue.Member]] {

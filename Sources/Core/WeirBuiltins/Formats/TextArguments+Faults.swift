@@ -5,9 +5,14 @@ import WeirTables
 
 // Reports what the functions for text files have guessed, lost or skipped.
 extension TextArguments {
-  /// - Throws: when warnings are errors.
+  /// - Throws: for a cell with digits that does not fit its column.
   @inline(never)
   static func report(_ warnings: [TextWarning], _ faults: TextFaults? = nil, _ call: borrowing Call) throws {
+    for loss in faults?.losses ?? [] where loss.isRefused {
+      // That error suggests a format.
+      try faults?.requireTimes()
+      try loss.throwIfRefused()
+    }
     for warning in warnings + (faults?.warnings ?? []) {
       try call.warn(warning.kind, warning.text, hint: warning.hint, subject: warning.text)
     }

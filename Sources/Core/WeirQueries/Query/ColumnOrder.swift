@@ -5,20 +5,34 @@ import WeirTables
 // Rows go into a table by the position of their columns. A column that has the name of another column of the target is
 // most likely in the wrong position.
 extension SessionContext {
-  /// Warns of the first column that goes into a column of another name, although the target has one of its own name.
+  /// Refuses two columns that have each other's names, and all names in another order. Any other column that goes into
+  /// a column of another name, although the target has one of its own name, gets a note.
+  /// - Parameter isListed: the text lists both the columns and their targets, so any order gets only the note.
   package func checkColumnOrder(
-    _ names: [String], into targetNames: [String], at span: SourceSpan,
-    hint: String = "put the columns in the order of the target, with `select` or `reorderColumns!`"
+    _ names: [String], into targetNames: [String], at span: SourceSpan, isListed: Bool = false,
+    hint: String = "put the columns in the order of the target, or name them after their targets with `as`"
   ) throws {
     guard let (name, target) = Self.misplacedColumn(of: names, in: targetNames) else { return }
-    try warn(
-      .columnOrder,
-      at: span, "the column `\(name)` goes into `\(target)`, because columns are matched by position", hint: hint)
+    let text = "the column `\(name)` goes into `\(target)`, because columns are matched by position"
+    let (own, wanted) = (names.map { $0.lowercased() }, targetNames.map { $0.lowercased() })
+    let pairs = Set(zip(own, wanted).map { [$0, $1] })
+    let isSwapped = pairs.contains { $0[0] != $0[1] && !Self.isGenerated($0[0]) && pairs.contains([$0[1], $0[0]]) }
+    guard isSwapped || Set(own) == Set(wanted), !isListed, !Loss.isTolerated else {
+      return try warn(.columnOrder, at: span, text, hint: hint)
+    }
+    throw ScriptError(KernelError(refusing: .columnOrder, text, spelling: hint), at: span)
   }
 
   /// The first such column, and the one that it goes into.
   package static func misplacedColumn(of names: [String], in targetNames: [String]) -> (String, String)? {
     guard names.count == targetNames.count, names != targetNames else { return nil }
+    // Each append comes here, so a Bloom filter clears unrelated names without an allocation.
+    var (given, wanted): (UInt64, UInt64) = (0, 0)
+    for index in names.indices where names[index] != targetNames[index] {
+      given |= filterBit(of: names[index])
+      wanted |= filterBit(of: targetNames[index])
+    }
+    guard given & wanted != 0 else { return nil }
     // A value may fill its own column and another one, as in `values (price, price)`.
     let known = Set(zip(names, targetNames).filter { $0.lowercased() != $1.lowercased() }.map { $1.lowercased() })
     for (name, target) in zip(names, targetNames) {
@@ -38,8 +52,20 @@ extension SessionContext {
   /// Checks the columns of the query after `union`, `except` or `intersect`.
   package func checkColumnOrder(_ names: [String], of operation: SetOperation, into first: [String]) throws {
     guard operation.query.span != .none else { return }
+    let isListed = operation.query.items.contains { item in
+      switch item.expression.kind {
+      case .star, .starOf: false
+      default: true
+      }
+    }
     try checkColumnOrder(
-      names, into: first, at: operation.query.span, hint: "select the columns in the order of the first query")
+      names, into: first, at: operation.query.span, isListed: isListed,
+      hint: "select the columns in the order of the first query")
+  }
+
+  /// One bit, which is the same for all cases of a name.
+  private static func filterBit(of name: String) -> UInt64 {
+    1 &<< name.utf8.reduce(0) { $1 < 128 ? $0 &* 31 &+ UInt64($1 | 32) : $0 }
   }
 
   /// Whether a name only numbers its column, as `col0` and `c1` do.
@@ -58,7 +84,7 @@ extension Call {
   /// Checks an argument whose rows go into `target`, unless it is no table.
   package func checkColumnOrder(of index: Int, into target: borrowing Cell) throws {
     guard self[index].heapKind == .table || self[index].heapKind == .resource,
-      state.isCheckDue(at: span, for: target.bits), let names = self[index].namesOfRows, let rows = target.rowTarget
+      let names = self[index].namesOfRows, let rows = target.rowTarget
     else { return }
     try session.checkColumnOrder(names, into: rows, at: span)
   }

@@ -13,8 +13,10 @@ final class InsertAction: Action {
   let query: Node?
   /// The only group, where it has a value for each column; empty for the other forms.
   private let row: [Node?]
-  /// The names of the variables and columns in the first group, until their order has been checked.
+  /// The names of the variables and columns in the first group.
   var valueNames: [String]?
+  /// The table that `valueNames` were last checked for.
+  private var checkedTable: ObjectIdentifier?
   /// Whether the values have several subqueries.
   var isCompound = false
 
@@ -38,7 +40,7 @@ final class InsertAction: Action {
       throw ScriptError(.type, "rows go into a table, got \(ValueDescription.short(value))", at: self.table.span)
     }
     do {
-      if valueNames != nil { try checkOrderOfValues(table, frame) }
+      if valueNames != nil, checkedTable != ObjectIdentifier(table) { try checkOrderOfValues(table, frame) }
       // Rows that replace others of their key are not new.
       let inserted = try frame.running(at: span) {
         row.isEmpty || isCompound ? try insertOtherForm(frame, table) : try insertRow(frame, table)
@@ -67,18 +69,15 @@ final class InsertAction: Action {
     return try table.appendValues(try completed(given, table))
   }
 
-  /// Warns when the columns of a table are in another order than those that they go into.
+  /// Checks that the columns of a table are in the order of those that they go into.
   private func checkOrder(of rows: borrowing Cell, _ table: any RowTarget, _ frame: Frame) throws {
-    guard frame.state.isCheckDue(at: span, for: UInt64(UInt(bitPattern: ObjectIdentifier(table)))),
-      let names = rows.namesOfRows
-    else { return }
-    try checkOrder(of: names, table, frame)
+    if let names = rows.namesOfRows { try checkOrder(of: names, table, frame) }
   }
 
   @inline(never)
   private func checkOrderOfValues(_ table: any RowTarget, _ frame: Frame) throws {
     if let names = valueNames { try checkOrder(of: names, table, frame) }
-    valueNames = nil
+    checkedTable = ObjectIdentifier(table)
   }
 
   private func checkOrder(of names: [String], _ table: any RowTarget, _ frame: Frame) throws {

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -138,15 +139,27 @@ package final class QueryExecution {
   /// - Returns: what is left of `rows`, from which conditions may have taken some already.
   func mask(of conditions: [PlannedExpression]) throws -> RowMask {
     var mask = RowMask(rowCount: rows.rowCount, session.host.threads)
-    for condition in conditions {
+    var (pending, postponed) = (conditions[...], conditions[..<0])
+    while case let isFirstTry = !pending.isEmpty, let condition = pending.popFirst() ?? postponed.popFirst() {
       let bound = try condition.bound(self)
       if try mask.count < rows.rowCount
-        && (mask.count * QueryExecution.fewShare < rows.rowCount || !condition.isElementwise(self))
+        && (!isFirstTry || mask.count * QueryExecution.fewShare < rows.rowCount || !condition.isElementwise(self))
       {
         keep(mask)
         mask = RowMask(rowCount: rows.rowCount, session.host.threads)
       }
-      let value = try evaluate(bound)
+      let value: Cell
+      do { value = try evaluate(bound) } catch  where isFirstTry && ErrorCause.of(error) == Node.cutString {
+        // Another condition may reject the rows that a cast has refused.
+        if ([condition] + pending).allSatisfy({ $0.properties(self).isRowwise }) {
+          let terms: [PlannedExpression] = condition.expression.conjuncts.map { PlannedExpression($0) }
+          if terms.count > 1 { pending = (terms + pending)[...] } else { postponed.append(condition) }
+          continue
+        }
+        keep(mask)
+        mask = RowMask(rowCount: rows.rowCount, session.host.threads)
+        value = try evaluate(bound)
+      }
       do { try mask.narrow(by: value) } catch { throw ScriptError(error, at: condition.span) }
     }
     return mask

@@ -15,7 +15,7 @@ extension SetOperation {
     try frame.session.checkColumnOrder(Array(second.names[other]), of: self, into: Array(first.names[own]))
     frame.willStore(at: query.span)
     for (left, right) in zip(own, other) {
-      first.columns[left] = try first.columns[left].typed(like: second.columns[right])
+      first.columns[left] = try first.columns[left].typed(like: second.columns[right]).preceding(second.columns[right])
     }
     let count: Int = first.rowCount
     let compared: [Vector]

@@ -124,6 +124,10 @@ final class CaseNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
+    do { return try evalAllRows(frame) } catch { return try evalTakenRows(after: error, frame) }
+  }
+
+  private func evalAllRows(_ frame: Frame) throws -> Cell {
     let compared = try subject?.node.eval(frame) ?? .void
     var result = try otherwise?.eval(frame) ?? .void
     for branch in branches.reversed() {

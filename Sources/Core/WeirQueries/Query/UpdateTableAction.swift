@@ -231,7 +231,7 @@ final class UpdateTableAction: Action {
       if statement.conditions.isEmpty {
         try Loss.check(stored, replacing: column, named: snapshot.names[index])
       } else {
-        try Loss.check(stored, for: column, named: snapshot.names[index])
+        try Loss.check(stored, for: column, named: snapshot.names[index], isUpdate: true)
       }
     }
   }

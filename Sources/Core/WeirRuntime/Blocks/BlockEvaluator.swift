@@ -36,7 +36,11 @@ final class BlockEvaluator {
   @inline(never)
   fileprivate static func value(of node: Node, rowCount: Int, _ frame: Frame) throws -> Cell {
     let evaluator = BlockEvaluator(rowCount: rowCount, frame)
-    do { return try evaluator.value(of: try evaluator.term(node)) } catch { throw node.placed(error) }
+    do { return try evaluator.value(of: try evaluator.term(node)) } catch {
+      // The nodes leave out the rows that a choice does not use.
+      guard ErrorCause.of(error) == Node.cutString else { throw node.placed(error) }
+      return try node.eval(frame)
+    }
   }
 
   @inline(never)

@@ -36,7 +36,7 @@ extension Lowerer {
       database, create.name.last.text, columns, comments: create.columns.map { lowerOption("comment", $0, scope) },
       indexes: create.columns.map { lowerOption("indexes", $0, scope) },
       constraints: create.columns.compactMap { column in
-        let words = constraint(of: column, besides: ["comment", "compress", "indexes"])
+        let words = constraint(of: column, besides: ["comment", "compress", "indexes", "null"])
         return words.map { "the `\($0)` of `\(column.name.text)`" }
       },
       partitionColumns: create.partitionedBy.map(partitionColumn),

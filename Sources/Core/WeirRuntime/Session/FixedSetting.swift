@@ -13,7 +13,7 @@ package struct FixedSetting: Sendable {
   }
 
   package static let all = [
-    Self("allowMissingPartitions", true), Self("appendTupleAsAWhole", true),
+    Self("appendTupleAsAWhole", true),
     Self("autoConversionToColumnarTuple", true), Self("ignoreSpecialCharacterInPartitionId", false),
     Self("keepTupleInRowFunction", true), Self("logicOrIgnoreNull", true),
     Self("movingIndexedObjectByIndexedLabel", true), Self("parseDecimalAsFloatingNumber", true),

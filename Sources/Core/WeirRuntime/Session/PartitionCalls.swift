@@ -13,7 +13,7 @@ enum PartitionCalls {
     let values = try session.principal.acting {
       // Release 0.5.0 marked its partition functions as 0.4.0 did, and ran both with its own kernels.
       try FormerKernels.ofTask.withValue(FormerKernels.excluded) {
-        try FunctionCall.apply(callee, session, .vector(column.sharingHeader()))
+        try Loss.tolerating { try FunctionCall.apply(callee, session, .vector(column.sharingHeader())) }
       }
     }
     guard let values = values.vector, values.count == column.count else {

@@ -125,10 +125,10 @@ extension SessionContext {
   func run(_ statements: [Statement]) throws {
     let actions = try lower(statements, Scope(enclosing: nil, isTopLevel: true))
     if let option = unreadOption.take() {
-      try warn(
-        .unusedOption, at: .none,
-        "`\(option)` has no effect: it follows the script, which does not read it from `args()`",
-        hint: "put the options of weir before the script")
+      throw ScriptError(
+        KernelError(
+          refusing: .unusedOption, "`\(option)` follows the script, which does not read it from `args()`",
+          spelling: "put the options of weir before the script, or `--` before the arguments of the script"), at: .none)
     }
     try withFrame { try run(actions, $0) }
   }

@@ -169,6 +169,7 @@ package final class SessionContext: TableReader {
       try state.pointee.session.takeUnretainedValue().report($0, at: state.pointee.callSpan)
     }
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
+    lossReceiver.showsValues = { [state] in state.pointee.session.takeUnretainedValue().showsValuesInWarnings }
     state.pointee.propagatesNulls = !site.settings.configuration.isNullLowest
     state.pointee.failsOnWarnings = site.settings.configuration.failsOnWarnings
     // Typed instructions do not check for overflow.

@@ -66,6 +66,9 @@ package struct SettingDeclaration: Sendable {
       "newValuePartitionPolicy", "add",
       "What to do with a row whose value has no VALUE partition: `add` one, `skip` the row, or `fail`."),
     Self(
+      "allowMissingPartitions", "false",
+      "Whether a write discards the rows that lie outside of the partition scheme, instead of failing."),
+    Self(
       "enableRetention", "false",
       "Whether `setRetentionPolicy` drops expired partitions, and TDengine's `ttl` drops expired tables."),
   ]

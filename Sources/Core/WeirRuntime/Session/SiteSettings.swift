@@ -79,6 +79,7 @@ package struct SiteSettings: Sendable {
     return .shared(
       DatabaseHome(
         directory, on: databaseDisk ?? disk, isReadOnly: isReadOnly, newValues: configuration.newValues,
+        allowsMissingPartitions: configuration.allowsMissingPartitions,
         threads: threads, entropy: host?.entropy ?? SystemEntropy(), reserve: commonDatabases?.home.reserve,
         call: PartitionCalls.values))
   }
@@ -91,6 +92,8 @@ package struct Configuration: Sendable {
   package private(set) var values: [String: String] = [:]
   /// The policy for values that a VALUE scheme does not have: `newValuePartitionPolicy`.
   package private(set) var newValues = NewValuePolicy.add
+  /// The setting `allowMissingPartitions`; nil if it is not set.
+  package private(set) var allowsMissingPartitions: Bool?
   /// The address and alias of this process: `localSite=host:port:alias`.
   package private(set) var localSite: (host: String, port: Int, alias: String)?
   /// The minimum level of log lines: `logLevel`.
@@ -181,6 +184,7 @@ package struct Configuration: Sendable {
           )
         }
         newValues = policy
+      case "allowMissingPartitions": allowsMissingPartitions = try flag()
       case "localSite":
         let words = value.split(separator: ":", omittingEmptySubsequences: false)
         guard words.count == 3, !words.contains(""), let port = UInt16(words[1]), port > 0 else {

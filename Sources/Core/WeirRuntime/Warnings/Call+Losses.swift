@@ -3,25 +3,19 @@ import WeirSyntax
 import WeirTables
 
 extension Call {
-  /// A check of longer vectors of numbers or times would slow their casts, so it needs `warningsAsErrors`.
-  private static var checkedNumbersMax: Int { 1024 }
-
   /// Reports the values of the first argument that a cast has not kept.
   package func checkCast(to type: ElementType, scale: Int, result: borrowing Cell) throws {
     guard type.storage.isFixedWidth else { return }
     var count: LossCount = LossCount(to: type, scale: scale, isCast: true)
     if self[0].isScalar {
-      guard try !count.keeps(self[0], result: result), isLossDue() else { return }
+      guard try !count.keeps(self[0], result: result) else { return }
       try count.add(self[0])
-      return try report(count, in: nil)
-    }
-    if !state.pointee.failsOnWarnings { count.numbersMax = Self.checkedNumbersMax }
-    if let values = self[0].vector {
+    } else if let values = self[0].vector {
       try count.add(values, result: result.vector, on: session.host.threads)
     } else {
       try count.add(self[0])
     }
-    if !count.isEmpty, isLossDue() { try report(count, in: nil) }
+    if !count.isEmpty, count.hasRefusal || isLossDue() { try report(count, in: nil) }
   }
 
   private func isLossDue() -> Bool { state.pointee.isTrial || state.isLossDue() }
@@ -33,12 +27,14 @@ extension Call {
     else { return }
     var count: LossCount = LossCount(to: values.type, scale: 0, isCast: false)
     try count.add(self[1])
-    if !count.isEmpty, values.hasNull, isLossDue() { try report(count, in: "vector") }
+    if !count.isEmpty, values.hasNull, count.hasRefusal || isLossDue() { try report(count, in: "vector") }
   }
 
   private func report(_ count: LossCount, in place: String?) throws {
     let isTrial: Bool = state.pointee.isTrial
     for loss in count.losses(in: place) {
+      // The rows of a trial run are made up.
+      if !TrialRun.isUnderWay { try loss.throwIfRefused() }
       guard isTrial else {
         try report(loss)
         continue

@@ -53,11 +53,6 @@ extension SessionContext {
     show(text, hint: hint, names: warning.rawValue, at: span, identity: text)
   }
 
-  /// Whether to give a notice that has the name of a warning. It is given once for each subject, and is never an error.
-  package func wantsNotice(_ name: Warning, about subject: String, at span: SourceSpan = .none) -> Bool {
-    !silences(name, at: span) && notices.isFirst("\(name.rawValue) \(subject)")
-  }
-
   /// Gives a warning about the way in which code is written. Trees that were built without a text get none.
   package func reportHabit(
     _ warning: Warning, at span: SourceSpan, _ text: @autoclosure () -> String, hint: @autoclosure () -> String

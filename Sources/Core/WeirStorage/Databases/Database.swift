@@ -23,6 +23,7 @@ package final class Database: Sendable {
   private let isSwept: Atomic<Bool>
   /// Runs the functions by which tables tell their partitions.
   var call: PartitionFunction.Caller { home.call }
+  var allowsMissingPartitions: Bool? { home.allowsMissingPartitions }
   var threads: any Threads { home.threads }
   var locks: LockManager { home.locks }
   var entropy: any Entropy { home.entropy }
@@ -216,20 +217,13 @@ package final class Database: Sendable {
 
   /// The levels by which rows are told apart, after values that are new have become partitions.
   /// - Parameter columns: the partition columns of the rows.
-  /// - Throws: `.value` when new values are an error.
   func levels(for columns: [Vector]) throws -> [DatabaseLevel] {
     let present = levels
     var added: [(level: Int, values: Vector)] = []
     for (index, (level, column)) in zip(present, columns).enumerated()
-    where level.scheme.kind == .value && newValues != .skip {
+    where level.scheme.kind == .value && newValues == .add {
       let values = try level.scheme.unknownValues(in: column)
-      guard values.count > 0 else { continue }
-      guard newValues == .add else {
-        throw KernelError.value(
-          "Some of the data being written is not defined in the partitioning scheme of the target database. RefId:S01016"
-        )
-      }
-      added.append((index, values))
+      if values.count > 0 { added.append((index, values)) }
     }
     guard !added.isEmpty else { return present }
     return try change { state in

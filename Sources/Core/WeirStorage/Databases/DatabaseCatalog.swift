@@ -52,7 +52,7 @@ package final class DatabaseCatalog: Sendable {
   package static func shared(_ home: DatabaseHome) -> DatabaseCatalog {
     let key = CatalogKey(
       disk: ObjectIdentifier(home.disk), directory: home.directory, isReadOnly: home.isReadOnly,
-      newValues: home.newValues)
+      newValues: home.newValues, allowsMissingPartitions: home.allowsMissingPartitions)
     return known.withLock { known in
       if let catalog = known[key]?.catalog { return catalog }
       let catalog = DatabaseCatalog(home)
@@ -67,6 +67,7 @@ package final class DatabaseCatalog: Sendable {
     let directory: String
     let isReadOnly: Bool
     let newValues: NewValuePolicy
+    let allowsMissingPartitions: Bool?
   }
 
   private struct WeakCatalog {

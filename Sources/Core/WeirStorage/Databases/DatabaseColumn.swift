@@ -212,8 +212,9 @@ package struct TableDefinition: Sendable {
   }
 
   /// Rows of the columns' types.
+  /// - Parameter key: the names of the columns by which an upsert finds rows.
   /// - Throws: `.type` for values that a column does not take, `.shape`.
-  func converted(_ given: [Vector]) throws -> [Vector] {
+  func converted(_ given: [Vector], key: Set<String> = []) throws -> [Vector] {
     let shape = try shape()
     let rows: [Vector] = try Table.adapted(given, for: shape)
     for (index, values) in rows.enumerated() where rows.count == columns.count && !values.isEmpty {
@@ -226,7 +227,8 @@ package struct TableDefinition: Sendable {
           : "columns are matched by position: give all \(columns.count) in order, or convert them with a function such as `int(x)`; "
             + Table.listing(columns: shape.names))
     }
-    return try Table.converted(rows, for: shape, .regular)
+    let unique: Set<String> = key.isEmpty && dropsDuplicates ? Set(sortColumns + partitionColumns) : key
+    return try Table.converted(rows, for: shape, .regular, key: unique.compactMap(shape.columnIndex).sorted())
   }
 
   static let fewerColumns = KernelError.shape("The data to append contains fewer columns than the schema.")

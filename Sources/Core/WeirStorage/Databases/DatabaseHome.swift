@@ -17,6 +17,8 @@ package final class DatabaseHome: Sendable {
   package let directory: String
   package let isReadOnly: Bool
   package let newValues: NewValuePolicy
+  /// The setting `allowMissingPartitions`; nil if it is not set.
+  let allowsMissingPartitions: Bool?
   package let disk: any Disk
   let call: PartitionFunction.Caller
   /// They sort and encode the columns of large writes.
@@ -37,12 +39,14 @@ package final class DatabaseHome: Sendable {
   ///   - call: runs the functions by which tables tell their partitions.
   package init(
     _ directory: String, on disk: any Disk, isReadOnly: Bool = false, newValues: NewValuePolicy = .add,
+    allowsMissingPartitions: Bool? = nil,
     threads: any Threads = SerialThreads(), entropy: any Entropy = SystemEntropy(), reserve: DiskReserve? = nil,
     call: @escaping PartitionFunction.Caller = { function, _ in
       throw KernelError.unsupported("nothing here runs the partition function `\(function.call)`")
     }
   ) {
     (self.directory, self.disk, self.isReadOnly, self.newValues) = (directory, disk, isReadOnly, newValues)
+    self.allowsMissingPartitions = allowsMissingPartitions
     self.call = call
     self.threads = threads
     self.entropy = entropy

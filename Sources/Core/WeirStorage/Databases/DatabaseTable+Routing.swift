@@ -6,29 +6,41 @@ struct RoutedRows {
   var pieces: [(labels: [String], rows: [Int])]
   /// Rows that belong to none are not among them.
   var rowCount: Int
-  /// The rows that belong to no partition; nil without any.
-  var loss: Loss?
+}
+
+/// Rows for which one level has no partition.
+struct StrayRows {
+  let rows: [Int]
+  var loss: Loss
+  /// The documented error of a VALUE level, which no setting lifts.
+  let error: KernelError?
+
+  /// The write leaves the rows out unless this throws.
+  func report(_ columns: @autoclosure () throws -> [Vector]) throws {
+    guard let error else { return try loss.reportRows(try columns()) }
+    try Misfits.leaveOut(loss.count, try columns(), error)
+  }
 }
 
 extension DatabaseTable {
   /// Finds the partition of each row; values that a VALUE level does not know yet become partitions, where the
   /// configuration says so.
-  /// - Throws: `.value` when it says that such values are an error, and for a null, unless it says to skip them.
-  func route(_ rows: [Vector]) throws -> RoutedRows {
+  /// - Parameter leaveOut: is called before any change. By default the caller has to look for missing rows.
+  func route(
+    _ rows: [Vector], _ leaveOut: (StrayRows) throws -> Void = { if let error = $0.error { throw error } }
+  ) throws -> RoutedRows {
     let definition = definition
     let count = rows.first?.count ?? 0
     guard !definition.partitionColumns.isEmpty else {
       return RoutedRows(pieces: count > 0 ? [([], Array(0..<count))] : [], rowCount: count)
     }
     guard count > 0 else { return RoutedRows(pieces: [], rowCount: 0) }
-    return try route(levelValues: try levelValues(rows, definition))
+    return try route(levelValues: try levelValues(rows, definition), leaveOut)
   }
 
-  /// Routes the rows of a write that discards those without a partition, and reports them.
+  /// Routes the rows of a write, and reports those without a partition.
   func routeNew(_ rows: [Vector]) throws -> RoutedRows {
-    let routed = try route(rows)
-    try routed.loss?.report()
-    return routed
+    try route(rows) { stray in try stray.report(try rows.map { try $0.gather(stray.rows) }) }
   }
 
   /// For each level the values that it partitions the rows by.
@@ -40,15 +52,24 @@ extension DatabaseTable {
   }
 
   /// - Precondition: the table has partitions, and there is a row.
-  func route(levelValues columns: [Vector]) throws -> RoutedRows {
+  func route(levelValues columns: [Vector], _ leaveOut: (StrayRows) throws -> Void) throws -> RoutedRows {
     let count = columns[0].count
     var levels = database.levels
     var places = try zip(levels, columns).map { try $0.scheme.places(of: $1) }
-    if database.newValues != .skip, zip(levels, places).contains(where: { $0.scheme.kind == .value && $1.contains(-1) })
-    {
-      try requireValues(in: columns, places, levels)
-      levels = try database.levels(for: columns)
+    if places.contains(where: { $0.contains(-1) }) {
+      var isStray = [Bool](repeating: false, count: count)
+      for index in levels.indices {
+        guard let stray = strayRows(at: index, levels[index], columns[index], places[index], besides: isStray) else {
+          continue
+        }
+        try leaveOut(stray)
+        for row in stray.rows { isStray[row] = true }
+      }
+      let others: [Int] = isStray.indices.filter { !isStray[$0] }
+      levels = try database.levels(for: others.count == count ? columns : try columns.map { try $0.gather(others) })
       places = try zip(levels, columns).map { try $0.scheme.places(of: $1) }
+      // Another writer may have added a partition meanwhile.
+      for row in isStray.indices where isStray[row] { places[0][row] = -1 }
     }
     var groups: [Int: Int] = [:]
     var pieces: [(code: Int, rows: [Int])] = []
@@ -70,24 +91,28 @@ extension DatabaseTable {
       pieces[recent[slot].group].rows.append(row)
     }
     pieces.sort { $0.code < $1.code }
-    var routed = RoutedRows(pieces: pieces.map { (DatabaseTable.labels($0.code, levels), $0.rows) }, rowCount: kept)
-    for level in places.indices where kept < count && routed.loss == nil {
-      routed.loss = places[level].firstIndex(of: -1).map {
-        .ofRows(count - kept, partitionedBy: definition.partitionColumns[level], columns[level], first: $0)
-      }
-    }
-    return routed
+    return RoutedRows(pieces: pieces.map { (DatabaseTable.labels($0.code, levels), $0.rows) }, rowCount: kept)
   }
 
-  /// - Throws: `.value` for a null that no partition of a VALUE level takes, because its row would be lost.
-  private func requireValues(in columns: [Vector], _ places: [[Int]], _ levels: [DatabaseLevel]) throws {
-    for (index, level) in levels.enumerated() where level.scheme.kind == .value {
-      let column = columns[index]
-      guard places[index].indices.contains(where: { places[index][$0] < 0 && column.isNull(at: $0) }) else { continue }
-      throw KernelError(
+  /// - Parameter known: marks the rows that an earlier level has left out.
+  private func strayRows(
+    at index: Int, _ level: DatabaseLevel, _ values: Vector, _ places: [Int], besides known: [Bool]
+  ) -> StrayRows? {
+    let policy: NewValuePolicy? = level.scheme.kind == .value ? database.newValues : nil
+    let rows = places.indices.filter { places[$0] < 0 && !known[$0] && (policy != .add || values.isNull(at: $0)) }
+    guard !rows.isEmpty else { return nil }
+    let name: String = definition.partitionColumns[index]
+    var error: KernelError?
+    if policy == .add || policy == .fail, rows.contains(where: { values.isNull(at: $0) }) {
+      error = KernelError(
         .value, "The column used for value-partitioning cannot contain NULL values. RefId:S01001",
-        hint: "fill or leave out the nulls of `\(definition.partitionColumns[index])`")
+        hint: "fill or leave out the nulls of `\(name)`")
+    } else if policy == .fail {
+      error = .value(
+        "Some of the data being written is not defined in the partitioning scheme of the target database. RefId:S01016")
     }
+    let isAllowed: Bool = database.allowsMissingPartitions ?? (policy == .skip)
+    return StrayRows(rows: rows, loss: .ofRows(rows, partitionedBy: name, values, isAllowed: isAllowed), error: error)
   }
 
   /// The places at all levels as one number; nil when one of them is none. A scheme has at most 2^20 places, and a

@@ -15,12 +15,12 @@ extension DatabaseTable {
   /// Appends rows to a table of a SEQ database, split into `count` partitions.
   package func append(_ columns: [Vector], inParts count: Int) throws {
     try check(.insert)
-    let total = columns.first?.count ?? 0
-    let parts = (0..<count).map { part in
-      (labels: ["Part\(part)"], rows: total * part / count..<total * (part + 1) / count)
-    }.filter { !$0.rows.isEmpty }
     try writing {
       let rows = try definition.converted(columns)
+      let total = rows.first?.count ?? 0
+      let parts = (0..<count).map { part in
+        (labels: ["Part\(part)"], rows: total * part / count..<total * (part + 1) / count)
+      }.filter { !$0.rows.isEmpty }
       try write(parts.map(\.labels)) { write in
         for part in parts {
           try write.append(rows.map { $0.slice(part.rows.lowerBound, part.rows.count) }, to: part.labels)

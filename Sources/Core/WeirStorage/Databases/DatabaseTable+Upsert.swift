@@ -27,8 +27,8 @@ extension DatabaseTable {
     guard !keyColumns.isEmpty else {
       throw KernelError.arguments("\(function): `keyColNames` is needed for a table on disk")
     }
-    let rows = try definition.converted(columns)
     let keys = try Set(keyColumns.map { try definition.require($0) }).union(definition.partitionColumns)
+    let rows = try definition.converted(columns, key: keys)
     guard !isUnique || keys == Set(definition.sortColumns) && sortColumns.isEmpty else {
       throw KernelError.arguments(
         "\(function): a PKEY table goes by its primary key; leave out `keyColNames` and `sortColumns`")

@@ -40,7 +40,7 @@ extension DatabaseTable: SegmentedTable {
     }
   }
 
-  /// Appends each row to its partition, all or none; rows without a partition are dropped.
+  /// Appends each row to its partition, all or none.
   /// - Returns: the number of added rows.
   @discardableResult
   package func append(_ columns: [Vector]) throws -> Int {

@@ -243,7 +243,7 @@ struct PartitionWrite {
       let values = try given.cast(to: new.type, scale: new.scale)
       var count = LossCount(to: new.type, scale: new.scale, isCast: true)
       try count.add(given, result: values)
-      for loss in count.losses(in: "column `\(new.name)`") { try loss.report() }
+      for loss in count.losses(in: "column `\(new.name)`") { try loss.refuse() }
       segments[index] = try exchanging([old.number], for: [(new, values)], in: segments[index], partition.labels)
     }
     return DatabasePartition(labels: partition.labels, segments: segments, version: partition.version + 1)

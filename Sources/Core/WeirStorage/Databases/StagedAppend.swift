@@ -61,15 +61,14 @@ package final class StagedAppend {
     mergedRowsMax: Int, _ read: (_ groups: [Int], _ take: ([Vector]) throws -> Void) throws -> Void
   ) throws -> Int {
     guard groupCount > 0 else { return 0 }
-    let routed = try levelValues.isEmpty ? nil : table.route(levelValues: levelValues)
-    let partitions: [(labels: [String], rows: [Int])] = routed?.pieces ?? [([], Array(0..<groupCount))]
-    if var loss = routed?.loss {
-      // The loss has counted groups.
-      let kept = Set(partitions.flatMap(\.rows))
-      loss.count = 0
-      try read((0..<groupCount).filter { !kept.contains($0) }) { loss.count += $0[0].count }
-      try loss.report()
+    func leaveOut(_ groups: StrayRows) throws {
+      var stray: StrayRows = groups
+      stray.loss.count = 0
+      try read(groups.rows) { stray.loss.count += $0[0].count }
+      try stray.report([])
     }
+    let routed = try levelValues.isEmpty ? nil : table.route(levelValues: levelValues, leaveOut)
+    let partitions: [(labels: [String], rows: [Int])] = routed?.pieces ?? [([], Array(0..<groupCount))]
     guard !partitions.isEmpty else { return 0 }
     var count = 0
     func add(mergedRowsMax: Int) throws {

@@ -203,7 +203,7 @@ extension Indexing {
       for (place, index) in columns.indexes.enumerated() {
         let copy = snapshot.columns[index].sharingHeader()
         let part = try part(value, of: columns, place, snapshot.names[index], rows)
-        try Loss.check(part, as: copy.type, scale: copy.scale, in: "column `\(snapshot.names[index])`")
+        try Loss.check(part, as: copy.type, scale: copy.scale, in: "column `\(snapshot.names[index])`", isUpdate: true)
         try Table.converting(part.vector ?? Vector.repeating(part, count: 1), to: copy, named: snapshot.names[index]) {
           try copy.replace(rows, with: part)
         }

@@ -51,8 +51,11 @@ extension Table {
   func appendTogether(_ columns: [Vector], _ queue: AppendQueue) throws -> Int {
     try TableRules.check(.insert, self)
     // Another task may convert these rows.
-    try Loss.check(columns, for: try shape())
-    let request = AppendQueue.Request(columns)
+    let request = AppendQueue.Request(
+      try Misfits.converting(columns) { rows in
+        try Loss.check(rows, for: snapshot)
+        return rows
+      })
     queue.add(request)
     do { try lock.take(waits: true) } catch {
       if queue.remove(request) { throw error }
@@ -90,7 +93,7 @@ extension Table {
     let receiver = LossReceiver.suspend()
     defer { LossReceiver.ofTask.value = receiver }
     var longer = next
-    let added = try addRows(columns, to: &longer)
+    let added = try Loss.tolerating { try addRows(columns, to: &longer) }
     try Interruption.check()
     try requireNullsAllowed(from: next, to: longer)
     next = longer

@@ -3,7 +3,7 @@ import WeirHost
 // Changes of partitions. Their locks are taken in the order of the partitions, and all changes are published at the
 // end: an error leaves every partition unchanged.
 extension PartitionedTable {
-  /// Appends each row to its partition; rows without a partition are dropped.
+  /// Appends each row to its partition.
   /// - Returns: the number of added rows.
   @discardableResult
   package func append(_ columns: [Vector]) throws -> Int {
@@ -14,8 +14,9 @@ extension PartitionedTable {
     let places = try scheme.partitions(of: column)
     // One partition needs no rows gathered, and its own write is whole.
     if let first = places.first, first >= 0, places.allSatisfy({ $0 == first }) { return try parts[first].append(rows) }
-    if let first = places.firstIndex(of: -1) {
-      try Loss.ofRows(places.count { $0 < 0 }, partitionedBy: columnName, column, first: first).report()
+    if case let stray = places.indices.filter({ places[$0] < 0 }), !stray.isEmpty {
+      try Loss.ofRows(stray, partitionedBy: columnName, column, isAllowed: discardsStrayRows)
+        .reportRows(try rows.map { try $0.gather(stray) })
     }
     var chosen: [[Int]] = Array(repeating: [], count: parts.count)
     for (row, part) in places.enumerated() where part >= 0 { chosen[part].append(row) }

@@ -14,14 +14,19 @@ package final class PartitionedTable: HeapObject, Sendable {
   let publishing = Mutex(())
   private let sharing = Atomic(false)
   private let readOnly = Atomic(false)
+  /// The setting `allowMissingPartitions`.
+  let discardsStrayRows: Bool
 
   /// - Throws: `.name` when there is no such column, `.value` when the numbers of tables and partitions differ,
   ///   `.shape` when the tables have different columns.
-  package convenience init(_ scheme: PartitionScheme, parts: [Table], column: String) throws {
-    try self.init(scheme, parts, column, hasOutsideWriters: true)
+  package convenience init(_ scheme: PartitionScheme, parts: [Table], column: String, discards: Bool) throws {
+    try self.init(scheme, parts, column, discards: discards, hasOutsideWriters: true)
   }
 
-  private init(_ scheme: PartitionScheme, _ parts: [Table], _ column: String, hasOutsideWriters: Bool) throws {
+  private init(
+    _ scheme: PartitionScheme, _ parts: [Table], _ column: String, discards: Bool, hasOutsideWriters: Bool
+  ) throws {
+    discardsStrayRows = discards
     guard parts.count == scheme.count, let first = parts.first else {
       throw KernelError.value("The number of tables must equal the number of partitions.")
     }
@@ -47,7 +52,9 @@ package final class PartitionedTable: HeapObject, Sendable {
   }
 
   /// Makes an empty table like `template` for each partition.
-  package convenience init(_ scheme: PartitionScheme, like template: Table, column: String) throws {
+  package convenience init(
+    _ scheme: PartitionScheme, like template: Table, column: String, discards: Bool = false
+  ) throws {
     var empty = template.snapshot
     try empty.removeAllRows()
     let parts = try (0..<scheme.count).map { _ in
@@ -55,7 +62,7 @@ package final class PartitionedTable: HeapObject, Sendable {
       own.columns = try empty.columns.map { try $0.emptyLike(capacity: 0) }
       return Table(own, kind: template.kind, key: empty.key)
     }
-    try self.init(scheme, parts, column, hasOutsideWriters: false)
+    try self.init(scheme, parts, column, discards: discards, hasOutsideWriters: false)
   }
 
   package func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }

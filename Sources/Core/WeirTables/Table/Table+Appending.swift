@@ -67,8 +67,19 @@ extension Table {
   }
 
   /// Converts rows to the column types of the table before they are appended.
-  /// - Throws: `.shape` and `.type`, with the documented texts.
-  package static func converted(_ given: [Vector], for snapshot: TableSnapshot, _ kind: TableKind) throws -> [Vector] {
+  /// - Parameter key: see `Loss.check`.
+  /// - Returns: fewer rows if the task collects `Misfits`.
+  /// - Throws: `.shape` and `.type`, with the documented texts, and a refused `Loss`.
+  package static func converted(
+    _ given: [Vector], for snapshot: TableSnapshot, _ kind: TableKind, key: [Int]? = nil
+  ) throws -> [Vector] {
+    try Misfits.converting(given) { try convertedWhole($0, for: snapshot, kind, key: key) }
+  }
+
+  @inline(never)
+  private static func convertedWhole(
+    _ given: [Vector], for snapshot: TableSnapshot, _ kind: TableKind, key: [Int]?
+  ) throws -> [Vector] {
     guard given.count == snapshot.columns.count else {
       throw wrongColumnCount(kind, given.count, expected: snapshot.names)
     }
@@ -104,7 +115,7 @@ extension Table {
           .converted(to: column.type == .symbol ? .string : column.type, scale: column.scale)
       }
     }
-    try Loss.check(columns, for: snapshot)
+    try Loss.check(columns, for: snapshot, key: key)
     return rows
   }
 

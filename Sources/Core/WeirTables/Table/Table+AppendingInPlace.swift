@@ -105,8 +105,8 @@ private enum RowWriter {
     _ rows: [Vector], to snapshot: inout TableSnapshot, _ kind: TableKind, _ threads: (any Threads)?
   ) throws -> Int? {
     guard snapshot.key == nil, snapshot.takesCompleteRows(of: rows.count) else { return nil }
-    let count = rows[0].count
-    let values = fit(rows, count, snapshot.columns) ? rows : try Table.converted(rows, for: snapshot, kind)
+    let values = fit(rows, rows[0].count, snapshot.columns) ? rows : try Table.converted(rows, for: snapshot, kind)
+    let count = values[0].count
     let helpers = count * values.count >= parallelValuesMin ? threads : nil
     try grow(&snapshot, by: count, helpers) { try $0.append(contentsOf: values[$1]) }
     return count

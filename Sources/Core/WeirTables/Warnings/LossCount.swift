@@ -9,9 +9,9 @@ package struct LossCount {
   private let type: ElementType
   private let scale: Int
   private let isCast: Bool
-  /// Longer vectors of numbers or times are not checked.
-  package var numbersMax: Int = .max
-  private var found: [(kind: Warning, count: Int, values: Vector, row: Int)] = []
+  /// Whether a number that is rounded counts as refused.
+  package var refusesFractions: Bool = false
+  private var found: [(kind: Warning, isRefused: Bool, count: Int, values: Vector, row: Int)] = []
 
   /// The converted copies of a block stay in the cache.
   private static let blockRows: Int = 4096
@@ -23,6 +23,7 @@ package struct LossCount {
   }
 
   package var isEmpty: Bool { found.isEmpty }
+  package var hasRefusal: Bool { found.contains { $0.isRefused } }
 
   package mutating func add(_ value: borrowing Cell) throws {
     if let values = value.vector { return try add(values) }
@@ -45,7 +46,7 @@ package struct LossCount {
     return text.withUTF8 { LossRule.loss(ofText: $0, as: type, givesNull: isNull) } == nil
   }
 
-  func loss(ofScalar value: borrowing Cell) throws -> Warning? {
+  private func loss(ofScalar value: borrowing Cell) throws -> Warning? {
     let own: ElementType = value.elementType
     return try LossRule(from: own, scale: own.isDecimal ? value.scale : 0, to: type, scale: scale, isCast: isCast)?
       .loss(of: value, as: type, scale: scale)
@@ -54,7 +55,6 @@ package struct LossCount {
   /// - Parameter result: the converted values, if the caller has them.
   @inline(never)
   package mutating func add(_ values: Vector, result: Vector? = nil, on threads: (any Threads)? = nil) throws {
-    if values.storage.isFixedWidth, values.count > numbersMax { return }
     if values.storage == .array, let lists = values as? ArrayVector { return try add(lists.values) }
     if values.storage == .any {
       try ValueWalk.check()
@@ -130,7 +130,11 @@ package struct LossCount {
       try check(block, rule) { abs(numbers[$0]) > Double(Float.greatestFiniteMagnitude) }
     case .range:
       let result: Vector = try known ?? block.cast(to: type, scale: scale)
-      if result.hasNull { try check(block, rule) { result.isNull(at: $0) } }
+      if result.hasNull { for row in try result.nullRows() { try check(block, at: row, rule) } }
+    case .roundTrip where block.storage == .int64 && block.type.category == .integral && type.category == .integral:
+      let numbers: UnsafeMutablePointer<Int64> = block.pointer(Int64.self)
+      let end: Int64 = 1 << Int64(8 * type.storage.width - 1)
+      try check(block, rule) { numbers[$0] != .min && (numbers[$0] >= end || numbers[$0] <= -end) }
     case .roundTrip where block.type.isDecimal && type == .bool: try check(block, rule) { _ in true }
     case .roundTrip(let kind) where block.type.isDecimal:
       let result: Vector = try known ?? block.cast(to: type, scale: scale)
@@ -176,26 +180,43 @@ package struct LossCount {
   }
 
   private mutating func note(_ kind: Warning, _ values: Vector, _ row: Int) {
-    for index in found.indices where found[index].kind == kind { return found[index].count += 1 }
-    found.append((kind, 1, values, row))
+    let isRefused: Bool =
+      switch kind {
+      // DolphinDB's page on `loadMvccTable` stores the count of a time of day in a TIMESTAMP.
+      case .lostValue where values.type.isTimeOfDay && type == .timestamp: false
+      // A CHAR also holds a byte.
+      case .lostValue:
+        !isCast
+          && !(type == .char && values.type.category == .integral
+            && (128...255).contains(values.cell(at: row).rawInteger))
+      case .cutString: Loss.dropsDigits(of: values.text(at: row), as: type)
+      default: refusesFractions
+      }
+    for index in found.indices where found[index].kind == kind && found[index].isRefused == isRefused {
+      return found[index].count += 1
+    }
+    found.insert((kind, isRefused, 1, values, row), at: isRefused ? 0 : found.count)
   }
 
   /// - Parameter place: follows the name of the type, as in "column `qty`"; nil for a cast.
   package func losses(in place: String?) -> [Loss] {
     let name: String = type.name + (type.isDecimal ? "(\(scale))" : "")
-    return found.map { kind, count, values, row in
+    return found.map { kind, isRefused, count, values, row in
       Loss(
         kind, count: count, target: place.map { "the \(name) \($0)" } ?? name,
-        example: Loss.example(values.cell(at: row)), hint: hint(kind, isForString: values.type.isLiteral))
+        example: Loss.example(values.cell(at: row)), hint: hint(kind, isForString: values.type.isLiteral),
+        isRefused: isRefused)
     }
   }
 
   private func hint(_ kind: Warning, isForString: Bool) -> String {
-    switch kind {
-    case .cutString: "the rest of such a string is ignored, so clean it first, as with `strReplace`"
-    case .lostFraction: "use a type that keeps all digits, or convert the values with `\(type.name.lowercased())`"
-    case .lostTime: "use a finer type, or convert the values with `\(type.name.lowercased())`"
-    default: isForString ? "the result is null, so clean the strings, or use `nullFill`" : "use a wider type"
+    let cast: String = "convert the values with `\(type.name.lowercased())`"
+    return switch kind {
+    case .cutString: "only the number at the start of a string counts, so clean it first, as with `strReplace`"
+    case .lostFraction: "use a type that keeps all digits, or \(cast)"
+    case .lostTime: "use a finer type, or \(cast)"
+    case _ where isForString: "the result is null, so clean the strings, or use `nullFill`"
+    default: isCast ? "use a wider type" : "use a wider type, or \(cast)"
     }
   }
 }

@@ -97,6 +97,24 @@ enum LossRule {
 }
 
 extension Loss {
+  /// Whether digits follow the number that a string begins with, as in `1,234.5`. A fraction belongs to that number.
+  package static func dropsDigits(of text: String, as type: ElementType) -> Bool {
+    var rest: Substring.UTF8View = text[...].utf8.drop { $0 <= 32 }
+    func skip(_ marks: String) -> Bool {
+      guard let first = rest.first, marks.utf8.contains(first) else { return false }
+      rest = rest.dropFirst()
+      return true
+    }
+    func skipInteger() {
+      _ = skip("+-")
+      rest = rest.drop { $0 &- 48 <= 9 }
+    }
+    skipInteger()
+    if skip(".") { rest = rest.drop { $0 &- 48 <= 9 } }
+    if type.isFloating, skip("eE") { skipInteger() }
+    return rest.contains { $0 &- 48 <= 9 }
+  }
+
   /// Whether a string has nothing but a sign, digits and one point.
   package static func isPlainNumber(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
     var hasPoint: Bool = false

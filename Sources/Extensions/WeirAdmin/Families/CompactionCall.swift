@@ -5,38 +5,29 @@ import WeirRuntime
 import WeirStorage
 import WeirTables
 
-/// Runs `triggerTSDBCompaction` and `triggerPKEYCompaction`. Maintenance scripts call them without handling errors, so
-/// a chunk that cannot be compacted gives only a warning.
+/// Runs `triggerTSDBCompaction` and `triggerPKEYCompaction`. A partition that cannot be compacted is an error, because
+/// deleted values may stay in its files.
 enum CompactionCall {
   static func run(_ call: borrowing Call) throws -> Cell {
-    let session: SessionContext = call.session
-    let span = call.span
-    func attempt(_ subject: String, _ body: () throws -> Void) throws {
-      do { try body() } catch {
-        try session.checkCancellation()
-        let failure: ScriptError = ScriptError(error, at: span)
-        try session.warn(
-          .skippedCompaction, at: span, "\(subject) is not compacted: \(failure.description)",
-          hint: "deleted values may stay in its files", subject: failure.text)
-      }
-    }
+    var partitions: [(table: DatabaseTable, path: String)] = []
+    var failure: (any Error)?
     if let table = call[0].databaseTable {
-      for path in table.partitionPaths { try attempt("a partition") { try table.compact(path) } }
-      return .missing
+      partitions = table.partitionPaths.map { (table, $0) }
+    } else {
+      let ids: Vector = try call.vectorOrScalar(0)
+      var finder: ChunkFinder = ChunkFinder(call.session)
+      do { partitions = try (0..<ids.count).map { try finder.partition(ids.text(at: $0)) } } catch { failure = error }
     }
-    var ids: [String] = []
-    try attempt("the chunk") {
-      let given: Vector = try call.vectorOrScalar(0)
-      ids = (0..<given.count).map { given.text(at: $0) }
+    // A damaged partition does not keep the values of the others from being erased.
+    for (table, path) in partitions {
+      try call.session.checkCancellation()
+      do { try table.compact(path) } catch { failure = failure ?? error }
     }
-    var finder: ChunkFinder = ChunkFinder(session)
-    for id in ids {
-      try attempt("the chunk \(Loss.quoted(id))") {
-        let (table, path): (DatabaseTable, String) = try finder.partition(id)
-        try table.compact(path)
-      }
-    }
-    return .missing
+    guard let failure else { return .missing }
+    try call.session.checkCancellation()
+    throw KernelError(
+      refusing: .skippedCompaction, "a partition is not compacted: \(ScriptError(failure, at: .none).text)",
+      spelling: "deleted values may stay in its files; use `try` to go on without the compaction")
   }
 }
 
@@ -71,7 +62,7 @@ private struct ChunkFinder {
       return (table, chunk.path)
     }
     let reason: String = damage.map { ", or it is damaged: \($0.text)" } ?? ""
-    throw KernelError(.name, "`getChunksMeta(top=0)` lists no such `chunkId`" + reason)
+    throw KernelError(.name, "`getChunksMeta(top=0)` lists no `chunkId` \(Loss.quoted(id))" + reason)
   }
 
   private mutating func listing() throws -> [Wide: DatabaseCatalog.Chunk] {

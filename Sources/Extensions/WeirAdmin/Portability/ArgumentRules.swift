@@ -20,6 +20,7 @@ enum ArgumentRules {
     case "sqlDS", "saveText": return { try splitQuery($0) }
     case "loadTableBySQL": return { try loadedPartitions($0) }
     case "grant": return { try grantedObjects($0) }
+    case "nullIf": return { try placeholder($0) }
     case "funcByName": return { try ownFunction($0) }
     default:
       let isEngine: Bool = function.hasPrefix("create") && function.hasSuffix("Engine")
@@ -52,6 +53,12 @@ enum ArgumentRules {
     for index in 0..<call.count where index >= first {
       if call[index].vector?.type.isLiteral == true { throw TextRules.stringArrays() }
     }
+  }
+
+  private static func placeholder(_ call: borrowing Call) throws {
+    let types: [ElementType] = [call[0].elementType, call[1].elementType]
+    guard types[0] != types[1], types.allSatisfy({ $0.isNumeric || $0.isDecimal }) else { return }
+    throw refusal("null-placeholder", "`nullIf` finds no \(types[1].name) among values of type \(types[0].name)")
   }
 
   private static func ownFunction(_ call: borrowing Call) throws {

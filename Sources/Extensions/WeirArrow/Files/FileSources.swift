@@ -213,9 +213,7 @@ private final class TextParts: FileParts {
     origin = WarningOrigin(session, at: .none)
     var host: Host = session.host
     host.disk = disk
-    files = try TextFileSet(paths, format, on: host, skipsBlankFiles: skipsBlankFiles) {
-      session.wantsNotice(.renamedColumns, about: $0)
-    }
+    files = try TextFileSet(paths, format, on: host, skipsBlankFiles: skipsBlankFiles)
     shape = try TableSnapshot(names: files.columns.map(\.name), columns: files.columns.map { try .empty($0.type) })
     session.site.notifyOnce(files.notices)
     for warning in files.warnings { try session.warn(warning) }

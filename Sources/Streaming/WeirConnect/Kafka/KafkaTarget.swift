@@ -163,7 +163,9 @@ final class KafkaTarget {
 
   /// Checks rows for a replicated table, because their errors in an append look like those of a missing leader.
   func check(_ parsed: TableSnapshot) throws {
-    if isReplicated, parsed.rowCount > 0 { _ = try value.cell.table?.prepared(parsed.columns) }
+    guard isReplicated, parsed.rowCount > 0 else { return }
+    // The append itself leaves out the rows that do not fit.
+    _ = try Misfits().collecting { try value.cell.table?.prepared(parsed.columns) }
   }
 
   /// Returns when the appended rows would survive a kill. A function or an engine may have written to any table.

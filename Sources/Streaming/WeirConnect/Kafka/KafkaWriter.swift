@@ -234,10 +234,19 @@ final class KafkaWriter: @unchecked Sendable {
 
   /// - Returns: whether the messages were new to the table, or a failure if their rows are at fault.
   private func append(_ parsed: Parsed) throws -> Result<Bool, ScriptError> {
+    var misfits: Misfits = Misfits()
+    func append() throws -> Bool { try target.append(parsed.rows, span(of: parsed.indices), inUTC: builtIn != nil) }
     let outcome: Result<Bool, ScriptError> = try attempt(isPassing: target.isPassing) {
-      try target.append(parsed.rows, span(of: parsed.indices), inUTC: builtIn != nil)
+      misfits = Misfits()
+      // After a failure, a table gets the messages one by one, which finds the bad ones.
+      return try parsed.indices.count > 1 && target.isAtomic ? append() : misfits.collecting(append)
     }
-    guard case .failure(let failure) = outcome else { return outcome }
+    guard case .failure(let failure) = outcome else {
+      guard let (count, error) = misfits.take() else { return outcome }
+      log.reportBadMessage(parsed.indices[0], of: batch, error)
+      log.update { $0.failed += min(count, parsed.indices.count) - 1 }
+      return outcome
+    }
     if let lost = target.dependencies.lost { throw end(because: "\(lost) is gone") }
     if target.isBroken(by: failure) { throw end(because: failure.text) }
     return outcome

@@ -161,7 +161,12 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
       guard index == 0 || hasTarget() else { return }
       let start = queue.followsHandler ? clock.monotonicNanoseconds() : nil
       do {
-        recordDelivery(rowCount: try handler.session.enterFromOutside { try handler.handle(index, of: batch) })
+        let misfits = Misfits()
+        recordDelivery(
+          rowCount: try misfits.collecting {
+            try handler.session.enterFromOutside { try handler.handle(index, of: batch) }
+          })
+        if let (_, error) = misfits.take() { throw error }
       } catch {
         // A message whose handler was stopped is counted as dropped already.
         if !queue.wasDiscarded { log.reportBadMessage(index, of: batch, error) }

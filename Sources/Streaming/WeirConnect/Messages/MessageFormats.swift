@@ -26,13 +26,11 @@ struct MessageParser: FunctionObject {
   private(set) var fields: [RecordColumns.Field]
   /// Nil for JSON.
   private let delimiters: MessageDelimiters?
-  private let origin: WarningOrigin
 
   /// Reads the types from the first argument.
   /// - Parameter names: nil for `c0`, `c1`, ….
   init(_ call: borrowing Call, names: [String]?, delimiters: MessageDelimiters?) throws {
     fields = try call.fields(typesAt: 0, names: names)
-    origin = WarningOrigin(call)
     self.delimiters = delimiters
   }
 
@@ -51,20 +49,7 @@ struct MessageParser: FunctionObject {
   /// - Throws: `.value`, with nothing added.
   func add(_ message: TextBytes, to records: inout RecordColumns) throws {
     if let delimiters { return try records.add(delimited: message, by: delimiters.cell, rowDelimiter: delimiters.row) }
-    if origin.isFatal { try checkKeys(of: message) }
     try records.add(json: message)
-    if records.mayHaveMisspelling, !origin.isFatal, origin.isCheckDue() { try checkKeys(of: message) }
-  }
-
-  /// Warns of a key that misspells the name of a column.
-  private func checkKeys(of message: TextBytes) throws {
-    // `RecordColumns` decides whether the message is valid.
-    guard let document = try? JSONParser.document(ForeignBytes.text(message)) else { return }
-    for case .object(let members) in (document.elements ?? [document]).prefix(100) {
-      if let (text, hint) = Misspelling.warning(keys: members.map(\.name), columns: fields.map(\.name)) {
-        return try origin.warn(.jsonKey, text, hint: hint)
-      }
-    }
   }
 
   /// Takes the columns of the records, with a notice if a time has lost its instant.

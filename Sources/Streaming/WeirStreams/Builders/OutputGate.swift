@@ -7,7 +7,7 @@ import WeirTables
 /// The checks between the steps of a stream graph and one table that they write.
 ///
 ///     let fresh: [Vector] = try gate.admit(columns)
-///     do { try table.append(fresh) } catch { try gate.reject(fresh, error) }
+///     try gate.write(fresh) { try table.append(fresh) }
 ///
 /// A keyed stream table knows only the keys in its memory. After a crash, the gate has those of all rows since the
 /// checkpoint, and drops their repeats until the replay has ended.
@@ -124,10 +124,26 @@ package final class OutputGate: @unchecked Sendable {
   /// Writes rows that come from no engine.
   package func append(_ columns: [Vector]) throws {
     let fresh: [Vector] = try admit(columns)
-    do { try PipelineOutputs.write(fresh, to: target) { _ = try target.cell.rowTarget?.append(fresh) } } catch {
-      try reject(fresh, error)
+    try write(fresh) { _ = try target.cell.rowTarget?.append(fresh) }
+  }
+
+  /// Calls `append`, which appends admitted rows, and records the rows that the table does not take.
+  func write(_ columns: [Vector], _ append: () throws -> Void) throws {
+    var misfits: Misfits?
+    do {
+      try PipelineOutputs.write(columns, to: target) {
+        // An engine has dead letters of its own.
+        guard deadLetters != nil, target.cell.fedEngine == nil else { return try append() }
+        let own: Misfits = Misfits()
+        try own.collecting(append)
+        misfits = own
+      }
+    } catch {
+      try reject(columns, error)
       throw error
     }
+    for group in misfits?.groups ?? [] { try reject(group.columns, group.error) }
+    try misfits?.passOn()
   }
 
   package func makeDurable() throws { try (target.cell.table?.sink as? TablePersistence)?.makeDurable(isLarge: false) }
@@ -138,7 +154,7 @@ package final class OutputGate: @unchecked Sendable {
   }
 
   /// Records the rows of an append that has failed.
-  func reject(_ columns: [Vector], _ error: any Error) throws {
+  private func reject(_ columns: [Vector], _ error: any Error) throws {
     guard FailureClass(of: error).needsDeadLetters,
       let entries = try entries(for: columns, reason: ScriptError(error, at: .none).text)
     else { return }

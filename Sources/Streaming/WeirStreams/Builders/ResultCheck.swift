@@ -59,7 +59,8 @@ package final class ResultCheck {
     where columns[index].scalarTag != shape.columns[index].scalarTag && !lossyColumns.contains(index) {
       var first: Loss?
       try LossReceiver.ofTask.withValue(LossReceiver(isDue: { true }, receive: { first = first ?? $0 })) {
-        try Loss.check(columns[index], for: shape.columns[index], named: shape.names[index])
+        // The receiver leaves out the rows that it refuses.
+        _ = try Loss.tolerating { try Loss.check(columns[index], for: shape.columns[index], named: shape.names[index]) }
       }
       guard let first else { continue }
       try origin.warn(

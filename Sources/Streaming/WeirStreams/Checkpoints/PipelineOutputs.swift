@@ -109,8 +109,8 @@ final class PipelineOutputs: @unchecked Sendable {
     }
   }
 
-  /// Writes the waiting rows in their order. A batch that fails for a lasting reason is reported and skipped.
-  /// A graph skips only the rows that have no partition.
+  /// Writes the waiting rows in their order. A batch that fails for a lasting reason is reported and skipped, and
+  /// so are single rows that do not fit.
   func retry(only target: EmbeddedValue? = nil) throws {
     try lock.hold {
       guard !refused.isEmpty else { return }
@@ -122,8 +122,10 @@ final class PipelineOutputs: @unchecked Sendable {
         let first: Batch = refused[start]
         let end: Int =
           singleCount > 0 ? start + 1 : start + 1 + refused[(start + 1)...].prefix(while: first.joins).count
-        var discarded: [Vector] = []
-        do { discarded = try append(refused[start..<end]) } catch {
+        var lost: [(columns: [Vector], error: ScriptError)] = []
+        do {
+          lost = try append(refused[start..<end]).map { ($0.columns, ScriptError($0.error, at: .none)) }
+        } catch {
           let failure = ScriptError(error, at: .none)
           if [.passing, .stop(.interruption)].contains(FailureClass(of: error, writing: first.target)) {
             isRefused.store(true, ordering: .relaxed)
@@ -133,24 +135,16 @@ final class PipelineOutputs: @unchecked Sendable {
             singleCount = end - start
             continue
           }
-          hasLostRows.store(true, ordering: .relaxed)
-          postpone(failure)
-          // The error of a value that the table cannot convert is the one that was just reported.
-          let stray: [Int] = (try? Self.strayRows(of: first.columns, in: first.target)) ?? []
-          try reject(stray.isEmpty ? nil : stray, of: first.columns, first, reason: failure.text)
-          if !stray.isEmpty {
-            let rest: [Int] = Set(0..<first.columns[0].count).subtracting(stray).sorted()
-            refused[start].columns = try first.columns.map { try $0.gather(rest) }
-            refusedRowCount -= stray.count
-            continue
-          }
+          lost = [(first.columns, failure)]
         }
         singleCount -= 1
         for batch in refused[start..<end] { refusedRowCount -= batch.columns.first?.count ?? 0 }
         refused.removeSubrange(start..<end)
-        guard !discarded.isEmpty, PipelineOwner.ofTask?.deadLetters != nil else { continue }
-        let stray: [Int] = try Self.strayRows(of: discarded, in: first.target)
-        try reject(stray, of: discarded, first, reason: "the table has no partition for the row")
+        for (columns, error) in lost {
+          hasLostRows.store(true, ordering: .relaxed)
+          postpone(error)
+          try reject(columns, of: first, reason: error.text)
+        }
       }
       guard refused.isEmpty else { return }
       isRefused.store(false, ordering: .relaxed)
@@ -158,36 +152,28 @@ final class PipelineOutputs: @unchecked Sendable {
     }
   }
 
-  /// The rows of a graph for which a table of a database has no partition.
-  private static func strayRows(of columns: [Vector], in target: EmbeddedValue) throws -> [Int] {
-    guard PipelineOwner.ofTask != nil else { return [] }
-    return try target.cell.databaseTable?.rowsWithoutPartition(columns) ?? []
-  }
-
   /// Queues dead-letter entries for rows of a batch, so that no offset passes them before they are written.
-  /// - Parameter rows: nil for all.
-  private func reject(_ rows: [Int]?, of columns: [Vector], _ batch: Batch, reason: String) throws {
-    guard let gate = PipelineOwner.ofTask?.gate(of: batch.target), let letters = gate.deadLetters else { return }
-    let lost: [Vector] = try rows.map { rows in try columns.map { try $0.gather(rows) } } ?? columns
-    guard let entries = try gate.entries(for: lost, reason: reason) else { return }
+  private func reject(_ columns: [Vector], of batch: Batch, reason: String) throws {
+    guard let gate = PipelineOwner.ofTask?.gate(of: batch.target), let letters = gate.deadLetters,
+      let entries = try gate.entries(for: columns, reason: reason)
+    else { return }
     refused.append(Batch(target: letters.table, columns: entries, author: batch.author, write: nil))
     refusedRowCount += entries[0].count
   }
 
-  /// - Returns: the rows if the table has discarded some of them, and else no columns.
-  private func append(_ batches: ArraySlice<Batch>) throws -> [Vector] {
+  /// - Returns: the rows that the table has left out.
+  private func append(_ batches: ArraySlice<Batch>) throws -> [Misfits.Group] {
     guard let first = batches.first, let table = first.target.cell.rowTarget else { return [] }
     let rows = EngineResults()
-    var hasDiscarded: Bool = false
+    let misfits: Misfits = Misfits()
     for batch in batches { try rows.add(batch.columns) }
     let append: () throws -> Void = {
-      let count: Int
-      do { count = try table.append(rows.columns) } catch {
-        // The table may have gained a column since the rows were computed.
-        count = try table.appendWithNulls(rows.columns, after: error)
+      try misfits.collecting {
+        do { try table.append(rows.columns) } catch {
+          // The table may have gained a column since the rows were computed.
+          _ = try table.appendWithNulls(rows.columns, after: error)
+        }
       }
-      // A table of a database discards the rows that have no partition.
-      hasDiscarded = count < rows.rowCount && table.segmented != nil
     }
     guard rows.rowCount > 0 else { return [] }
     if let stream = first.target.cell.table, stream.isReplicated, Self.member?.outputs === self {
@@ -195,9 +181,7 @@ final class PipelineOutputs: @unchecked Sendable {
     }
     let attempt: () throws -> Void = { if let write = first.write { try write.attempt(append) } else { try append() } }
     if let author = first.author { try author.acting(attempt) } else { try attempt() }
-    guard hasDiscarded else { return [] }
-    hasLostRows.store(true, ordering: .relaxed)
-    return rows.columns
+    return misfits.groups
   }
 
   func discard() throws {

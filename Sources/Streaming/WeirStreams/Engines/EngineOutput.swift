@@ -211,24 +211,27 @@ final class EngineOutput {
   ) throws {
     assert(!isTimed, "an engine of a graph has a timed output")
     guard columns.first?.count != 0 else { return }
-    do {
-      try PipelineOutputs.write(columns, to: gate.target) {
-        do { _ = try table?.append(columns, on: threads) ?? gate.target.cell.rowTarget?.append(columns) } catch {
-          try fill(gate.target.cell.rowTarget, with: columns, of: core, after: error)
-        }
+    try gate.write(columns) {
+      do { _ = try table?.append(columns, on: threads) ?? gate.target.cell.rowTarget?.append(columns) } catch {
+        try fill(gate.target.cell.rowTarget, with: columns, of: core, after: error)
       }
-    } catch {
-      try gate.reject(columns, error)
-      throw error
     }
   }
 
-  /// Writes results to a table that has gained columns.
+  /// Writes results to a table that has gained columns, or those that fit to one that has refused some values.
   /// - Throws: `error` in any other case.
   @inline(never)
   private func fill(
     _ target: (any RowTarget)?, with columns: [Vector], of core: any EngineCore, after error: any Error
   ) throws {
+    if let refusal = error as? KernelError, Misfits.isOfValues(refusal), !Misfits.areCollected, let target,
+      target is Table || target.segmented != nil
+    {
+      // The states have taken the rows, so nobody can compute these results again.
+      let misfits: Misfits = Misfits()
+      _ = try misfits.collecting { try target.append(columns) }
+      return try misfits.passOn()
+    }
     guard fillsColumns, let target, columns.count == core.resultColumns.count else { throw error }
     try target.appendWithNulls(columns, after: error)
   }

@@ -285,7 +285,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     }
     try require(.insert)
     let rows: TableSnapshot
-    do { rows = try self.rows(columns, of: inputs[input]) } catch {
+    do { rows = try self.rows(columns, of: inputs[input], input: writesResults ? input : nil) } catch {
       hasUncountedBatch.store(true, ordering: .relaxed)
       if let rejected, writesResults { try author.acting { try rejected.writeMisfits(columns, input: input, error) } }
       throw error
@@ -488,7 +488,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     }
   }
 
-  private func rows(_ columns: [Vector], of shape: TableSnapshot) throws -> TableSnapshot {
+  /// - Parameter input: the input whose dead letters get the rows that do not fit; nil for none.
+  private func rows(_ columns: [Vector], of shape: TableSnapshot, input: Int? = nil) throws -> TableSnapshot {
     guard columns.count == shape.columns.count else {
       throw KernelError.shape("the engine '\(name)' expects \(shape.columns.count) columns, got \(columns.count)")
     }
@@ -506,9 +507,28 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       }
     }
     guard needsConversion else { return rows }
-    rows.columns = try zip(columns, shape.columns).map(StreamEngine.converted)
-    try Loss.check(columns, for: shape)
+    func convert() throws { rows.columns = try StreamEngine.converted(columns, for: shape) }
+    if let rejected, let input, Misfits.areCollected {
+      let misfits = Misfits()
+      try misfits.collecting(convert)
+      for group in misfits.groups {
+        try author.acting { try rejected.writeMisfits(group.columns, input: input, group.error) }
+      }
+      try misfits.passOn()
+    } else {
+      try convert()
+    }
+    rows.rowCount = rows.columns[0].count
     return rows
+  }
+
+  /// - Returns: fewer rows if the task collects `Misfits`.
+  static func converted(_ columns: [Vector], for shape: TableSnapshot) throws -> [Vector] {
+    try Misfits.converting(columns) { rows in
+      let own: [Vector] = try zip(rows, shape.columns).map(converted)
+      try Loss.check(rows, for: shape)
+      return own
+    }
   }
 
   static func converted(_ column: Vector, like model: Vector) throws -> Vector {

@@ -185,15 +185,18 @@ package final class CopyMerger: @unchecked Sendable {
 
   private func add(_ columns: [Vector], from index: Int) throws -> Int {
     if !orders.isEmpty, hub.monitor.withLock({ lane.isIdle && !isBehind }) { return try writer?.append(columns) ?? 0 }
-    let rowCount: Int = columns.first?.count ?? 0
-    guard rowCount > 0 else { return 0 }
+    guard columns.first?.isEmpty == false else { return 0 }
     var rows: TableSnapshot = shape
-    do { rows.columns = try converted(columns) } catch let error as KernelError
+    let misfits: Misfits = Misfits()
+    do { rows.columns = try misfits.collecting { try converted(columns) } } catch let error as KernelError
       where !orders.isEmpty && error.kind != .memory
     {
       // The writer reports rows that do not fit its table, as in a live feed.
       return try writer?.append(columns) ?? 0
     }
+    for group in misfits.groups { try writer?.append(group.columns) }
+    let rowCount: Int = rows.columns[0].count
+    guard rowCount > 0 else { return 0 }
     rows.rowCount = rowCount
     var latest: [Int64] = Array(repeating: 0, count: rowCount)
     times.read(rows, into: &latest)
@@ -223,9 +226,7 @@ package final class CopyMerger: @unchecked Sendable {
     guard columns.count == shape.columns.count else {
       throw Table.wrongColumnCount(.regular, columns.count, expected: shape.names)
     }
-    let own: [Vector] = try zip(PipelineOutputs.copies(of: columns), shape.columns).map(StreamEngine.converted)
-    try Loss.check(columns, for: shape)
-    return own
+    return try StreamEngine.converted(try PipelineOutputs.copies(of: columns), for: shape)
   }
 
   /// Whether a branch may still get stored rows.

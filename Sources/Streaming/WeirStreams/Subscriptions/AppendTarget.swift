@@ -13,6 +13,8 @@ final class AppendTarget {
 
   private let receiver: Receiver
   let columnCount: Int
+  /// The columns of a table when their order was checked.
+  private var names: [String] = []
   /// Whether a single row goes as scalars.
   private let takesScalars: Bool
   private let values: ArgumentSlab
@@ -30,6 +32,7 @@ final class AppendTarget {
       takesScalars = engine.takesRows(like: columns, input: input)
     } else if let table = target.table {
       receiver = .table(.passUnretained(table))
+      names = table.columnNames
       takesScalars = !columns.contains { $0.storage.isNested }
     } else {
       return nil
@@ -51,6 +54,11 @@ final class AppendTarget {
     guard options.messageAsTable || shape?.columns.elementsEqual(columns, by: { $0.scalarTag == $1.scalarTag }) == true
     else { return nil }
     self.init(fixed[0].cell, side: side, for: columns)
+  }
+
+  /// Whether the columns of a table have been renamed or reordered since.
+  var isOutdated: Bool {
+    if case .table(let table) = receiver { table.takeUnretainedValue().columnNames != names } else { false }
   }
 
   var isEngine: Bool { if case .engine = receiver { true } else { false } }

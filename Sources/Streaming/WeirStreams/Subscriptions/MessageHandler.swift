@@ -119,9 +119,9 @@ final class HandlerRunner: @unchecked Sendable {
 
   private func deliver(_ rows: WaitingRows) throws {
     if target?.isEngine != true, isTableLost { reportLostTable() }
-    // A built-in checks the order of the columns in some of its runs.
+    // A built-in checks the order of the columns.
     guard let target, target.columnCount == rows.columnCount, rows.rowCount > 0,
-      builtinCall == nil || !session.state.isGeneralRunDue(at: .none)
+      builtinCall == nil || !target.isOutdated
     else {
       try call(rows)
       guard resolvedColumnCount != rows.columnCount, rows.rowCount > 0 else { return }

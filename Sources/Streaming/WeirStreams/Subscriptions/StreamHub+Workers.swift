@@ -241,8 +241,24 @@ extension StreamHub {
   /// Rows that the handler appends have the origin of the rows that it gets.
   private func carryOut(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
     PipelineNode.current.withValue(subscription.pipelineNode) {
-      subscription.stepOrigin.acting { run(step, for: subscription) }
+      subscription.stepOrigin.acting {
+        let outcome = subscription.misfits.collecting { run(step, for: subscription) }
+        guard let (count, refusal) = subscription.misfits.take() else { return outcome }
+        return countingMisfits(count, ScriptError(refusal, at: .none), in: outcome, of: subscription)
+      }
     }
+  }
+
+  /// The outcome of a step whose writes have left out some rows.
+  @inline(never)
+  private func countingMisfits(
+    _ count: Int, _ error: ScriptError, in outcome: Subscription.Outcome, of subscription: Subscription
+  ) -> Subscription.Outcome {
+    subscription.pipelineNode.noteFailedRows(error)
+    guard case .handled(var rows) = outcome else { return outcome }
+    rows.failedCount = count
+    report(error, of: subscription)
+    return .failed(rows, error, at: host.clock.localNanoseconds())
   }
 
   private func run(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {

@@ -40,6 +40,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     var count = 0
     /// Nil for a call without rows.
     var lastOffset: Int?
+    /// The number of rows that the writes of a call have left out; nil if the call succeeds or fails as a whole.
+    var failedCount: Int?
 
     init() {}
     init(_ rows: WaitingRows) { (count, lastOffset) = (rows.rowCount, rows.lastOffset) }
@@ -64,6 +66,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   let table: Table
   let options: SubscriptionOptions
   let runner: HandlerRunner
+  /// Only the task of the running step uses it.
+  let misfits = Misfits()
   let worker: StreamWorker
   let remote: (any RemoteStream)?
   private let hub: StreamHub
@@ -373,7 +377,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     case .failed(let rows, let error, let time):
       guard !isStopped else { return }
       counts.processed += rows.count
-      counts.failed += rows.count
+      counts.failed += rows.failedCount ?? rows.count
       counts.failedCalls += 1
       counts.lastFailedOffset = rows.lastOffset ?? counts.lastFailedOffset
       (counts.lastFailure, counts.lastError) = (time, error)

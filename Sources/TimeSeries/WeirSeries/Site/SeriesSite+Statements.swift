@@ -213,14 +213,14 @@ extension SeriesSite: TimeSeriesStatements {
       }
     // The rows are read, and their snapshots would make the insert copy what it could change in place.
     session.statement?.seriesVersions = nil
-    let filled = try withLock(on: scope, reads: false) { () -> [String] in
+    try withLock(on: scope, reads: false) {
       let found = try target()
-      try BulkInsert(self, session).insert(new, of: results, into: found, columns: columns.isEmpty ? nil : columns)
       // Without a list of columns, a supertable takes them by their names.
-      guard columns.isEmpty, case .table(let own) = found else { return columns }
-      return own.columns.map(\.name)
+      var filled: [String] = columns
+      if columns.isEmpty, case .table(let own) = found { filled = own.columns.map(\.name) }
+      try session.checkColumnOrder(new.names, into: filled, at: table.last.span, isListed: !columns.isEmpty)
+      try BulkInsert(self, session).insert(new, of: results, into: found, columns: columns.isEmpty ? nil : columns)
     }
-    try session.checkColumnOrder(new.names, into: filled, at: table.last.span)
   }
 
   /// - Precondition: the task holds the lock.

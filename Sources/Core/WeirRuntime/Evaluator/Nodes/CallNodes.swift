@@ -108,7 +108,7 @@ package final class CallNode: Node {
       }
       if mutable.isEmpty { return try call(slab, &ready, frame) }
       return changesFirst ? try callWithFirst(slab, &ready, frame) : try callWithMutable(slab, &ready, frame)
-    } catch { throw placed(error) }
+    } catch { return try evalTakenRows(after: error, frame) }
   }
 
   /// The call as a table of a statement. A built-in that finds a table by its name, such as `loadTable`, gives the

@@ -458,9 +458,9 @@ final class ConditionalNode: Node {
     if value.isScalar {
       return try Node.isTrue(value, at: condition.span) ? try then.eval(frame) : try otherwise.eval(frame)
     }
-    let thenValue = try then.eval(frame)
-    let otherwiseValue = try otherwise.eval(frame)
-    do { return try frame.choose(by: elementwise, value, thenValue, otherwiseValue) } catch { throw placed(error) }
+    do { return try frame.choose(by: elementwise, value, try then.eval(frame), try otherwise.eval(frame)) } catch {
+      return try evalTakenRows(after: error, frame)
+    }
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {

@@ -76,7 +76,7 @@ final class CreateDatabaseTableAction: CatalogAction {
   let columns: [TableColumnType]
   let comments: [Node?]
   let indexes: [Node?]
-  /// The constraints of columns, such as "the `not null` of `id`". They have no effect.
+  /// The constraints of columns, such as "the `not null` of `id`". They are refused, because nothing enforces them.
   let constraints: [String]
   /// Or functions of columns.
   let partitionColumns: [String]
@@ -102,6 +102,11 @@ final class CreateDatabaseTableAction: CatalogAction {
   override func carryOut(_ frame: Frame, _ databases: DatabaseCatalog) throws {
     let database = try databases.database(try database.directory(frame.session))
     if ifNotExists, database.tableNames.contains(name) { return }
+    if let constraint = constraints.first {
+      throw KernelError(
+        refusing: .unusedOption, "a table on disk does not enforce \(constraint)",
+        spelling: "leave it out; the option `primaryKey` of the engine PKEY keeps one row for each key")
+    }
     let shape = try TableSnapshot(names: columns.map(\.name), columns: try columns.map { try $0.nulls(0) })
     let partitioning = try frame.session.partitioning(partitionColumns, of: shape)
     let stored = try storedOptions(frame, database)
@@ -118,7 +123,7 @@ final class CreateDatabaseTableAction: CatalogAction {
       if let index { try definition.checkIndex(try index.eval(frame).text, on: column.name) }
     }
     _ = try databases.makeTable(name, definition, in: database, ifNotExists: ifNotExists)
-    frame.session.site.notifyOnce(warnings + constraints.map { "a table on disk does not enforce \($0)" })
+    frame.session.site.notifyOnce(warnings)
   }
 
   private func storedOptions(_ frame: Frame, _ database: Database) throws -> StoredTableOptions {

@@ -15,7 +15,7 @@ package struct StoredTableOptions {
   /// The columns that the table is sorted by: its sort columns or its primary key.
   package var keyColumns: [String] { primaryKey.isEmpty ? sortColumns : primaryKey }
 
-  /// - Returns: warnings about options that have another effect than their name says, or none.
+  /// - Returns: warnings about options that have another effect than their name says.
   /// - Throws: `.unsupported` for encryption, `.value` for a `keepDuplicates` that the engine cannot honour.
   package func check(for table: String, in database: Database, _ session: SessionContext) throws -> [String] {
     guard encryptMode.lowercased() == "plaintext" else {
@@ -23,7 +23,9 @@ package struct StoredTableOptions {
     }
     guard database.hasPrimaryKeys else {
       guard let duplicates, duplicates != .all, sortColumns.isEmpty else { return [] }
-      return ["`keepDuplicates=\(duplicates.name)` has no effect without `sortColumns`: \(table) keeps all rows"]
+      throw KernelError(
+        refusing: .unusedOption, "`keepDuplicates=\(duplicates.name)` needs `sortColumns`",
+        spelling: "name the columns that make rows duplicates, or leave `keepDuplicates` out")
     }
     if let duplicates, duplicates != .last, !session.legacy.ignoresStorageOptions {
       throw KernelError(

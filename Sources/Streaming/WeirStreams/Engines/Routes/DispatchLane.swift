@@ -249,7 +249,11 @@ extension StreamHub {
     ending blocks: [DispatchLane.Block], of lane: DispatchLane, for origin: RowOrigin?, _ body: () throws -> Void
   ) {
     var failure: ScriptError?
-    do { try origin.acting(body) } catch {
+    let misfits: Misfits = Misfits()
+    do {
+      try misfits.collecting { try origin.acting(body) }
+      if let (_, error) = misfits.take() { throw error }
+    } catch {
       failure = ScriptError(error, at: .none)
       // No replay needs the rows of a dropped engine.
       let isDropped: Bool = lane.target.cell.fedEngine.map { $0.board.own($0.name) !== $0 } ?? false

@@ -77,7 +77,12 @@ extension SeriesColumn {
     let hint: String = kind == .lostTime ? "give the database a finer `precision`" : "use a type that keeps all digits"
     try Loss(
       kind, count: count, target: "the \(type.name) column `\(name)`", example: example,
-      hint: hint + ", or convert the values first"
+      hint: hint + ", or convert the values first", isRefused: type.form.isInteger && UpdateScope.ofTask.value != nil
     ).report()
   }
+}
+
+/// Marks the task of an `update`, in which a column of integers refuses a fraction.
+final class UpdateScope {
+  static let ofTask: TaskLocal<UpdateScope> = TaskLocal()
 }

@@ -152,7 +152,7 @@ extension SeriesSite {
       (isRepeating, network.isReplaying) = (false, false)
       attempts?.end(.replay)
     }
-    try SeriesSite.whole(body)
+    try Loss.tolerating { try SeriesSite.whole(body) }
   }
 
   func replay(_ record: JournalRecord, at place: FilePlace, format: Int) throws {

@@ -52,7 +52,9 @@ final class UpdateRun {
     self.context = context
   }
 
-  func run() throws {
+  func run() throws { try UpdateScope.ofTask.withValue(UpdateScope(), update) }
+
+  private func update() throws {
     let settings = try statement.settings.map(setting)
     guard Set(settings.map(\.index)).count == settings.count else {
       throw KernelError(.name, "a column is named twice", rule: .rowSyntax)

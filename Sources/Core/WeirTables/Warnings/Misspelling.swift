@@ -1,8 +1,10 @@
+import WeirHost
+
 /// Finds names that are almost surely typing errors. It is stricter than `Suggestion`, because it decides whether there
-/// is a warning: `bid1` and `bid2`, `minTemp` and `maxTemp`, or `accX` and `accY` are different names.
+/// is an error: `bid1` and `bid2`, `minTemp` and `maxTemp`, or `accX` and `accY` are different names.
 package enum Misspelling {
   /// Whether two names differ only in case and separators, or by one added, replaced or swapped letter.
-  static func isLikely(_ name: String, of other: String) -> Bool {
+  package static func isLikely(_ name: String, of other: String) -> Bool {
     let (left, right) = (letters(name), letters(other))
     if left == right { return left.count > 1 && name != other }
     let start = zip(left, right).prefix { $0 == $1 }.count
@@ -21,20 +23,11 @@ package enum Misspelling {
 
   private static func letters(_ name: String) -> [UInt8] { name.lowercased().utf8.filter { !"_- ".utf8.contains($0) } }
 
-  /// The warning for a JSON object that lacks a column, and has a misspelling of it among its other keys.
-  package static func warning(keys: [String], columns: [String]) -> (text: String, hint: String)? {
-    let (given, wanted) = (Set(keys), Set(columns))
-    let unknown = keys.lazy.filter { !wanted.contains($0) }.prefix(comparedMax)
-    for column in columns.lazy.filter({ !given.contains($0) }).prefix(comparedMax) {
-      guard let key = unknown.first(where: { isLikely($0, of: column) }) else { continue }
-      return (
-        "the key \"\(key)\" of a JSON object is skipped, and the column `\(column)` gets a null",
-        "a key must be spelt like its column"
-      )
-    }
-    return nil
+  /// Checks a JSON key that resembles a column for which its object has no other member. Only the case may differ.
+  package static func requireSameLetters(key: String, column: String) throws {
+    guard key.lowercased() != column.lowercased() else { return }
+    throw KernelError(
+      refusing: .jsonKey, "a JSON object has the key \(Loss.quoted(key)), and none for the column `\(column)`",
+      spelling: "spell the key like its column, or give it a column of its own")
   }
-
-  /// Bounds the time for an object with thousands of keys.
-  private static let comparedMax = 64
 }
