@@ -181,8 +181,8 @@ def test_a_float_keeps_all_its_digits(database, tmp_path):
         assert (run.stdout.split(), warnings(run)) == (["true", "true", *texts], []), reader
     database.sql("create procedure all_floats() select x from floats")
     script = f'mysql::load(mysql::connect({database.account}), "call all_floats()").x[0]'
-    run = weir(tmp_path, script, "--warnings-as-errors")
-    assert (run.stdout, warnings(run)) == ("2.6\n", ["changed-value"])
+    run = weir(tmp_path, script)
+    assert (run.stdout, warnings(run)) == ("2.6\n", ["lost-fraction"])
 
 
 def test_a_char_is_a_number_or_a_character(database, tmp_path):
@@ -203,7 +203,11 @@ def test_fewer_columns_go_by_name(database, tmp_path):
     )
     assert database.sql("select * from sales") == [["1", "10", "7"]]
     run = weir(tmp_path, database.connect + "odbc::append(c, table([7] as a, [10] as qty), `sales)")
-    assert "[fewer-columns]" in run.stderr if database.kind == "postgresql" else run.returncode == 1
+    assert (
+        run.returncode == 1
+        and "only 2 of the 3 columns" in run.stderr
+        and len(database.sql("select * from sales")) == 1
+    )
 
 
 @only(["postgresql"])
@@ -249,8 +253,25 @@ def test_doubles_of_sqlite_keep_all_digits(database, tmp_path):
 def test_exact_numbers_that_a_double_rounds(database, tmp_path):
     database.sql("""create table exact (k decimal(19,0), p decimal(10,2));
         insert into exact values (1234567890123456789, 10.25), (1152921504606846976, 9.5)""")
-    run = weir(tmp_path, database.connect + 'max(odbc::query(c, "select * from exact").p)', "--warnings-as-errors")
-    assert run.stdout == "10.25\n" and warnings(run) == ["changed-value"] and "1 value does" in run.stderr
+    run = weir(tmp_path, database.connect + 't = odbc::query(c, "select * from exact"); max(t.p); string(max(t.k))')
+    assert (run.stdout, warnings(run)) == ("10.25\n1234567890123456789\n", [])
+
+
+@only(["mariadb"])
+def test_a_later_batch_widens_its_column(database, tmp_path):
+    database.sql("""create table loans (n int, due datetime);
+        insert into loans values (1, '2030-01-01'), (-2147483648, '2040-01-01')""")
+    script = f"""{database.connect}print(odbc::query(c, "select n from loans", , 1).n)
+        print(year(mysql::load(mysql::connect({database.account}), "loans").due))"""
+    run = weir(tmp_path, script)
+    assert (run.stdout.split(), warnings(run)) == (["[1,-2147483648]", "[2030,2040]"], [])
+
+
+def test_a_value_that_the_database_would_round_is_refused(database, tmp_path):
+    database.sql("create table cents (v decimal(10,2))")
+    script = 'odbc::append(c, table(decimal128(["1.25", "1234567.1234567890123456"], 16) as v), `cents)'
+    run = weir(tmp_path, database.connect + script)
+    assert run.returncode == 1 and "1 value does not fit" in run.stderr and database.sql("select * from cents") == []
 
 
 def test_numbers_that_a_decimal_rounds(database, tmp_path):
@@ -264,7 +285,7 @@ def test_numbers_that_a_decimal_rounds(database, tmp_path):
         run = weir(tmp_path, script.format("select * from places where x > 0.2"))
         assert (run.stdout, warnings(run)) == ("[1.25,2.00]\n", []), reader
         run = weir(tmp_path, script.format("select * from places"))
-        assert run.stdout == "[1.25,2.00,1.26,]\n" and "changed-value" in run.stderr, reader
+        assert run.stdout == "[1.25,2.00,1.26,]\n" and "lost-fraction" in run.stderr, reader
         assert re.search(r"1 value [^,]*`p`", run.stderr) and re.search(r"2 values [^,]*`x`", run.stderr), run.stderr
 
 
@@ -275,20 +296,23 @@ def test_an_append_leaves_the_transaction_to_the_script(database, tmp_path):
         try {{ odbc::append(c, table(10..1500 join 9 as v), `day) }}
         catch (ex) {{ print(ex[1].endsWith("is still open")) }}
         print(odbc::query(c, "select v from day").v)\n"""
-    for ending, names, left in [
-        ('odbc::execute(c, "rollback")', [], "1"),
-        ("", ["open-transaction"], "1"),
-        ("odbc::close(c)", ["open-transaction"], "1"),
-        ("c = NULL", ["open-transaction"], "1"),
-        ('odbc::execute(c, "commit"); odbc::execute(c, "begin")', [], "9"),
+    for ending, status, left in [
+        ('odbc::execute(c, "rollback")', 0, "1"),
+        ("", 1, "1"),
+        ("odbc::close(c)", 1, "1"),
+        ("c = NULL", 1, "1"),
+        ('odbc::execute(c, "commit"); odbc::execute(c, "begin")', 0, "9"),
     ]:
-        run = weir(tmp_path, script + ending, "--warnings-as-errors")
-        assert (run.stdout, warnings(run)) == ("true\n[9]\n", names), ending
+        run = weir(tmp_path, script + ending)
+        assert (run.stdout, run.returncode, run.stderr.count("discards 1")) == ("true\n[9]\n", status, status), ending
         assert database.sql("select v from day") == [[left]], ending
     script = 'odbc::execute(c, "begin"); odbc::execute(c, "commit"); odbc::append(c, table([2] as v), `day)'
     assert warnings(weir(tmp_path, database.connect + script)) == [] and len(database.sql("select v from day")) == 2
-    script = 'odbc::execute(c, "begin"); odbc::append(c, table([2] as v), `fresh); odbc::execute(c, "rollback")'
-    assert warnings(weir(tmp_path, database.connect + script)) == ["open-transaction"] * (database.kind == "mariadb")
+    script = """odbc::execute(c, "begin"); odbc::execute(c, "delete from day")
+        try { odbc::append(c, table([2] as v), `fresh) } catch (ex) { print(ex[1]) }
+        odbc::execute(c, "rollback")"""
+    assert ("would commit" in weir(tmp_path, database.connect + script).stdout) == (database.kind == "mariadb")
+    assert len(database.sql("select v from day")) == 2
 
 
 def test_times_with_a_zone_keep_their_instants(database, tmp_path):
@@ -391,7 +415,8 @@ def test_the_cursor_with_options_of_the_driver(database, tmp_path, option):
 def test_a_value_that_mysql_clamps(database, tmp_path):
     database.sql("create table lax (v tinyint)")
     script = """odbc::execute(c, "set sql_mode = ''"); odbc::append(c, table([300] as v), `lax)"""
-    assert warnings(weir(tmp_path, database.connect + script)) == ["changed-value"]
+    assert "changes a value" in weir(tmp_path, database.connect + script).stderr
+    assert database.sql("select * from lax") == []
 
 
 @only(SERVERS)

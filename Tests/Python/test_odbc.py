@@ -53,7 +53,7 @@ def test_columns_widen_and_strings_stay_whole(database, tmp_path):
     values = ["[1,5000000000]", "[1,2.5]", '["1","x"]', rows[0][5], rows[1][5]]
     assert printed(tmp_path, CONNECT + script, "--warnings-as-errors") == [types, *values]
     run = weir(tmp_path, CONNECT + 'odbc::query(c, "select b from t", table(1:0, [`b], [INT])).b')
-    assert run.stdout == "[1,]\n" and 'does not fit the INT column `b` ("5000000000")' in run.stderr
+    assert run.returncode == 1 and 'does not fit the INT column `b` ("5000000000")' in run.stderr
 
 
 def test_batches_and_an_error_between_them(tmp_path):

@@ -114,7 +114,7 @@ def test_a_call_after_an_append_keeps_its_count(
         odbc::append(c, table([3] as v, [`c] as s), `t); odbc::execute(c, "call {procedure}()")
         print(odbc::query(c, "select row_count() as n").n[0]); {end}"""
     done = weir(tmp_path, script)
-    assert done.stdout == "3\n" and ("open-transaction" in done.stderr) == (procedure == "raise_all"), done
+    assert done.stdout == "3\n" and ("inside a transaction" in done.stderr) == (procedure == "raise_all"), done
 
 
 def test_rows_of_a_connection_that_is_lost_after_a_call_are_reported(mariadb: DatabaseServer, tmp_path: Path) -> None:

@@ -22,8 +22,10 @@ struct ForeignColumn: Sendable {
   private(set) var type: ElementType
   private(set) var scale: Int
   private(set) var layout: Layout
-  /// Whether the declared type is only a guess, so that the column takes a wider one when a value needs it.
-  var widens: Bool = false
+  /// Whether no type was requested, so that the column takes a wider one when a value needs it.
+  private(set) var widens: Bool = true
+  /// Whether the declared type is only a guess. The final type may then be any, and depends on all rows.
+  var isGuess: Bool = false
   /// Whether the database has exact numbers, although the declared type is DOUBLE.
   var isExact: Bool = false
   /// Whether the database sends only six significant digits of a FLOAT, which may have up to nine.
@@ -54,7 +56,7 @@ struct ForeignColumn: Sendable {
     case .character where wanted.isLiteral, .double where wanted.isLiteral, .timestamp where wanted.isLiteral:
       layout = .text
     // SQLite may have a blob in any column, which its driver would give as X'…'.
-    case .text where declared.isLiteral && widens && wanted == .blob: layout = .binary
+    case .text where declared.isLiteral && isGuess && wanted == .blob: layout = .binary
     case .text where declared.isLiteral && wanted == .char: layout = .character
     default: break
     }
@@ -68,8 +70,15 @@ struct ForeignColumn: Sendable {
     var decoder: ForeignDecoder = ForeignDecoder(values: values, layout: layout)
     // On the way to an integer, 18 decimal places leave room for all digits of a LONG.
     var decoded: Vector = try decoder.vector(decodedType, scale: type.isDecimal ? scale : 18)
-    while widens, decoder.lost.count > 0, let wider = decoder.type(widerThan: decoded.type) {
+    while widens, decoder.lost.count > 0, let wider = decoder.type(widerThan: decoded.type, isGuess: isGuess) {
       decoded = try decoder.vector(wider, scale: 0)
+    }
+    var rounded: ForeignDecoder.Rows = ForeignDecoder.Rows()
+    if decoded.type == .double, layout == .text, isExact || declared.isDecimal || declared.category == .integral {
+      rounded = decoder.rounded(in: decoded)
+      if widens, rounded.count > 0 { return try decoder.exactNumbers() }
+    } else if type.isDecimal, decoded.type.isDecimal {
+      rounded = try decoder.rounded(inDecimals: decoded)
     }
     let target: String = "the \((widens ? decoded.type : type).name) column `\(name)`"
     if decoder.lost.count > 0, declared.isLiteral {
@@ -77,17 +86,17 @@ struct ForeignColumn: Sendable {
         .value, "the string \(decoder.example(decoder.lost.first)) does not fit \(target)",
         hint: "columns are matched by position; read this one as STRING")
     }
-    var losses: [(Warning, ForeignDecoder.Rows)] = [(.lostValue, decoder.lost), (.lostTime, decoder.truncated)]
-    if decoded.type == .double, layout == .text, isExact || declared.isDecimal || declared.category == .integral {
-      losses.append((.changedValue, decoder.rounded(in: decoded)))
-    } else if type.isDecimal, decoded.type.isDecimal {
-      losses.append((.changedValue, try decoder.rounded(inDecimals: decoded)))
+    let hint: String = "choose another type with `resultTable` or `schema`, or convert the column in the query"
+    func loss(_ kind: Warning, _ rows: ForeignDecoder.Rows) -> Loss? {
+      guard rows.count > 0 else { return nil }
+      return Loss(kind, count: rows.count, target: target, example: decoder.example(rows.first), hint: hint)
     }
-    for (kind, rows) in losses where rows.count > 0 {
-      let hint: String = "choose another type with `resultTable` or `schema`, or convert the column in the query"
-      try Loss(kind, count: rows.count, target: target, example: decoder.example(rows.first), hint: hint).report()
-    }
-    guard !widens, decoded.type != type else { return decoded }
+    try loss(.lostValue, decoder.lost)?.refuse()
+    try loss(.lostValue, decoder.zeroDates)?.report()
+    try loss(.lostTime, decoder.truncated)?.report()
+    try loss(.lostFraction, rounded)?.report()
+    // Symbols and floats are decoded as strings and doubles.
+    guard decoded.type != type, decoded.type == decodedType else { return decoded }
     let result: Vector = try decoded.cast(to: type, scale: scale)
     var count: LossCount = LossCount(to: type, scale: scale, isCast: false)
     try count.add(decoded, result: result)

@@ -63,9 +63,7 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
 
   deinit {
     close()
-    guard let rows = (link as? ODBCLink)?.uncommitted else { return }
-    // Nobody could catch an error here. The site reports it at its end.
-    if !rows.isFatal { try? rows.reportLoss() }
+    (link as? ODBCLink)?.uncommitted.reportRelease()
   }
 
   var isOpen: Bool { closing == nil }

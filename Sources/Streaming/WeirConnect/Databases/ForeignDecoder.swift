@@ -18,12 +18,15 @@ struct ForeignDecoder {
   let layout: ForeignColumn.Layout
   /// The values that have become null in the last vector.
   var lost: Rows = Rows()
+  /// The dates such as `0000-00-00`, by which MySQL means a missing one.
+  var zeroDates: Rows = Rows()
   /// The times that were finer than its type.
   var truncated: Rows = Rows()
 
   /// - Parameter scale: used only by decimals.
   mutating func vector(_ type: ElementType, scale: Int) throws -> Vector {
     lost = Rows()
+    zeroDates = Rows()
     truncated = Rows()
     let result: Vector
     switch type.category {
@@ -38,19 +41,31 @@ struct ForeignDecoder {
         try result.append(try ScalarParser.parse(String(decoding: values[row], as: UTF8.self), as: type, scale: scale))
       }
     }
-    if result.hasNull { for row in try result.nullRows() where !values[row].isEmpty { lost.add(row) } }
+    for row in result.hasNull ? try result.nullRows() : [] where !values[row].isEmpty {
+      if type.hasDate, values[row].starts(with: "0000-00-00".utf8) { zeroDates.add(row) } else { lost.add(row) }
+    }
     return result
   }
 
   /// The next type to try for values that `type` has lost.
-  func type(widerThan type: ElementType) -> ElementType? {
+  func type(widerThan type: ElementType, isGuess: Bool) -> ElementType? {
     switch type {
-    case .bool, .short, .int: .long
-    // The smallest LONG is null, and no reason to round the other values.
-    case .long: (0..<values.count).allSatisfy { values[$0].isEmpty || Self.isInteger(values[$0]) } ? nil : .double
-    case .nanotimestamp: .timestamp
-    default: .string
+    case .char where layout != .character, .short, .int: .long
+    case .bool where isGuess: .long
+    case .long where layout == .text:
+      (0..<values.count).allSatisfy { values[$0].isEmpty || Self.isInteger(values[$0]) } ? .decimal128 : .double
+    case .datetime, .nanotimestamp: .timestamp
+    default: isGuess && (layout == .text || layout == .character) ? .string : nil
     }
+  }
+
+  /// The numbers as decimals with the places of the longest fraction, or as strings if no decimal holds them.
+  mutating func exactNumbers() throws -> Vector {
+    let places: Int = (0..<values.count).reduce(0) { max($0, SignificantDigits(values[$1])?.places ?? 0) }
+    do {
+      if places <= 38, case let decimals = try vector(.decimal128, scale: places), lost.count == 0 { return decimals }
+    } catch let error as KernelError where error.kind == .overflow { return try vector(.string, scale: 0) }
+    return try vector(.string, scale: 0)
   }
 
   /// The exact numbers that have lost digits in a vector of doubles. A DOUBLE keeps any 15 digits.

@@ -21,17 +21,13 @@ final class ForeignImport {
   private let session: SessionContext
   private let span: SourceSpan
   private let checkOrder: ([String], any RowTarget) throws -> Void
-  private let warnOfResults: (Int) throws -> Void
+  /// Whether `target` is a table in memory that this import has made.
+  private var ownsTarget: Bool = false
 
   init(_ call: borrowing Call) {
     session = call.session
     span = call.span
     checkOrder = { [session, span = call.span] in try session.checkColumnOrder($0, into: $1, at: span) }
-    warnOfResults = { [session, span = call.span] count in
-      try session.warn(
-        .lostRows, at: span, "the statement has \(count) results, and only the first is read",
-        hint: "read each result with a query of its own")
-    }
   }
 
   func run(_ sql: String, on connection: ForeignConnection) throws -> Cell {
@@ -64,11 +60,11 @@ final class ForeignImport {
     try times.check(columns)
     for column in columns where column.hasSixDigits {
       try session.warn(
-        .changedValue, at: span, "the database sends only six digits of the `float` column `\(column.name)`",
+        .lostFraction, at: span, "the database sends only six digits of the `float` column `\(column.name)`",
         hint: "read it with a plain `select`, or cast it to `double`", subject: column.name)
     }
     // A new table needs the final types, which may depend on the last row.
-    let rowsMax: Int? = target.isVoid && columns.contains(where: \.widens) ? nil : batchRows
+    let rowsMax: Int? = target.isVoid && columns.contains { $0.widens && $0.isGuess } ? nil : batchRows
     func prefetch() throws -> ForeignBatch {
       let batch: ForeignBatch = try ForeignBatch(columns, rowsMax: rowsMax)
       connection.begin { [link = connection.link] in
@@ -82,7 +78,11 @@ final class ForeignImport {
     while let batch = next {
       try connection.wait()
       next = batch.isLast ? nil : try prefetch()
-      if batch.skippedResults > 0 { try warnOfResults(batch.skippedResults + 1) }
+      guard batch.skippedResults == 0 else {
+        throw KernelError(
+          refusing: .lostRows, "the statement has \(batch.skippedResults + 1) results, and only one can be read",
+          spelling: "read each result with a query of its own")
+      }
       guard batch.rowCount > 0 || target.isVoid else { continue }
       if batch.values.contains(where: \.hasEmptyString) {
         (session.timeSeries as? any ImportObserver)?.note(.emptyStrings)
@@ -125,7 +125,19 @@ final class ForeignImport {
     if target.isVoid, let create { target = try create(table) }
     guard let receiver = target.rowTarget else {
       target = .table(try Table(names: rows.names, columns: rows.columns))
+      ownsTarget = true
       return storedCount = rows.rowCount
+    }
+    if ownsTarget, transform == nil, let earlier = target.table?.snapshot {
+      // A later batch may have needed a wider type.
+      let pairs: [(Vector, Vector)] = Array(zip(earlier.columns, rows.columns))
+      if pairs.contains(where: { $1.type.storage.width > $0.type.storage.width }) {
+        let wider: [Vector] = try pairs.map {
+          $1.type.storage.width > $0.type.storage.width ? try $0.cast(to: $1.type) : $0
+        }
+        target = .table(try Table(names: earlier.names, columns: wider))
+        return try store(table, inUTC: instants)
+      }
     }
     if storedCount == 0 { try checkOrder(rows.names, receiver) }
     storedCount += try instants?.append(inUTC: rows.columns) ?? receiver.append(rows.columns)

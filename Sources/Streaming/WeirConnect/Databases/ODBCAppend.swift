@@ -6,13 +6,13 @@ import WeirTables
 
 /// Writes a table to another database atomically. Values are parameters, and never a part of the SQL.
 ///
-/// `openTable` and `write` run on the link's thread. After each, the session gives its warnings.
+/// `openTable` and `write` run on the link's thread. Between them, the session checks the values.
 final class ODBCAppend: @unchecked Sendable {
   // Unchecked: the session waits for each step on the link's thread, and changes nothing after it has stopped waiting.
   /// Set by the session when it stops waiting, so that nothing is committed after that.
   let isCancelled: Atomic<Bool> = Atomic(false)
   private let link: ODBCLink
-  private let rows: TableSnapshot
+  private var rows: TableSnapshot
   private let name: String
   private let table: String
   /// The columns of the table in the database. After `prepareColumns` there is one for each of `columns`, or fewer.
@@ -24,9 +24,6 @@ final class ODBCAppend: @unchecked Sendable {
   /// The names of the targets in parentheses; empty when they are filled by position.
   private var columnList: String = ""
   private var isInTransaction: Bool = false
-  private var hasEndedTransaction: Bool = false
-  /// MySQL's first warning about a value. Outside its strict mode, it clamps numbers and cuts strings.
-  private var serverWarning: String?
   private let definitions: [String]
   private let ignoresDuplicates: Bool
 
@@ -69,11 +66,14 @@ final class ODBCAppend: @unchecked Sendable {
     try link.checkUncommitted()
     isInTransaction = try link.isInTransaction()
     do { try describeTable() } catch  where creates {
+      guard !isInTransaction || link.product != .mysql else {
+        throw KernelError(
+          refusing: .openTransaction,
+          "the creation of \(table) would commit the open transaction: \(ScriptError(error, at: .none).text)",
+          spelling: "create the table before `begin`")
+      }
       // Drivers have no common code for a missing table. Any other cause makes this statement fail too.
       try link.run("create table \(table) (\(definitions.joined(separator: ", ")))\(link.dialect.tableOptions)")
-      hasEndedTransaction = try isInTransaction && !link.isInTransaction()
-      if hasEndedTransaction { isInTransaction = false }
-      if link.product == .mysql { link.uncommitted.settle() }
       try describeTable()
     }
   }
@@ -96,19 +96,17 @@ final class ODBCAppend: @unchecked Sendable {
     if link.product == .sqlite, !listed.isEmpty, stored.count == listed.count { targets = stored }
   }
 
-  /// Matches the columns with their targets, converts their times, and warns of all that would not arrive as it is.
+  /// Matches the columns with their targets, converts their times, and refuses values that would change.
   func prepareColumns(_ call: borrowing Call) throws {
-    if hasEndedTransaction {
-      try call.warn(
-        .openTransaction, "the creation of the table \(table) has ended the open transaction",
-        hint: "create the table before `begin`")
-    }
     try matchColumns(call)
+    rows.columns = try Misfits.converting(rows.columns) { given in
+      for (target, values) in zip(targets, given) { try target.refuseChanges(in: try Self.sendable(values)) }
+      return given
+    }
+    rows.rowCount = rows.columns[0].count
     for (index, given) in rows.columns.enumerated() {
-      let finer: ElementType? = [.month: .date, .minute: .second, .dateHour: .timestamp][given.type]
-      columns.append(try finer.map { try given.cast(to: $0) } ?? given)
+      columns.append(try Self.sendable(given))
       guard index < targets.count else { continue }
-      try targets[index].reportChanges(in: columns[index])
       if let zone = targets[index].column.zone, given.type.hasDate { try convertTimes(at: index, for: zone, call) }
       let isOther: (Int) -> Bool = { !given.isNull(at: $0) && !(48...57).contains(given.cell(at: $0).rawInteger) }
       guard given.type == .char, targets[index].isNumeric, !(0..<given.count).allSatisfy(given.isNull),
@@ -118,6 +116,12 @@ final class ODBCAppend: @unchecked Sendable {
         .digitCharacters, "the CHAR column `\(rows.names[index])` has only digits, and the database gets their codes",
         hint: "'7' is stored as 55; write `short(x)` for that, or `short(x) - 48` for 7", subject: rows.names[index])
     }
+  }
+
+  /// The values in a type that SQL has.
+  private static func sendable(_ values: Vector) throws -> Vector {
+    let finer: ElementType? = [.month: .date, .minute: .second, .dateHour: .timestamp][values.type]
+    return try finer.map { try values.cast(to: $0) } ?? values
   }
 
   /// Columns go by position. If there are fewer than in the table, and it has all their names, they go by name.
@@ -132,11 +136,10 @@ final class ODBCAppend: @unchecked Sendable {
     if Set(places).count == rows.names.count {
       targets = places.map { targets[$0] }
       columnList = " (\(places.map { link.dialect.quoted(names[$0], keepsCase: true) }.joined(separator: ",")))"
-    } else if link.product != .mysql, link.product != .sqlite {
-      // The other two refuse the statement.
-      try call.warn(
-        .fewerColumns, "the rows fill only the first \(rows.names.count) of the \(names.count) columns of \(table)",
-        hint: "give all columns the names of their targets")
+    } else {
+      throw KernelError(
+        refusing: .fewerColumns, "the rows have only \(rows.names.count) of the \(names.count) columns of \(table)",
+        spelling: "give all columns the names of their targets")
     }
   }
 
@@ -171,12 +174,8 @@ final class ODBCAppend: @unchecked Sendable {
     if sendsUTC { utcColumns.insert(index) }
   }
 
-  func reportOutcome(_ call: borrowing Call) throws {
+  func noteUncommitted(_ call: borrowing Call) {
     if isInTransaction, rows.rowCount > 0 { link.uncommitted.add(rows.rowCount, by: call) }
-    guard let serverWarning else { return }
-    try call.warn(
-      .changedValue, "the database has changed a value: \(serverWarning)",
-      hint: "choose another type there, or convert the values first")
   }
 
   func write() throws {
@@ -226,9 +225,13 @@ final class ODBCAppend: @unchecked Sendable {
       }
       try statement.check(link.library.execute(statement.handle))
       if isCancelled.load(ordering: .relaxed) { throw Interruption.error }
-      guard link.product == .mysql, serverWarning == nil else { continue }
-      // Notes are about rounding, which `ODBCTarget` has reported.
-      serverWarning = try link.answer(to: "show warnings").first { $0[0] == "Warning" }?.last
+      // Outside its strict mode, MySQL clamps numbers and cuts strings. Its notes are about rounding.
+      guard link.product == .mysql,
+        let warning = try link.answer(to: "show warnings").first(where: { $0[0] == "Warning" })
+      else { continue }
+      throw KernelError(
+        refusing: .changedValue, "the database changes a value: \(warning.last ?? "")",
+        spelling: "choose another type there, or convert the values first")
     }
   }
 

@@ -116,7 +116,7 @@ package enum ODBCCatalog {
       try connection.run { try append.openTable(creates: creates) }
       try append.prepareColumns(call)
       try connection.run { try append.write() }
-      try append.reportOutcome(call)
+      append.noteUncommitted(call)
     }
     try log("wrote \(rows.rowCount) rows", .debug, call)
     return .missing

@@ -293,7 +293,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
         outcome = outcomeOfRollback(on: table)
         uncommitted.settle()
       }
-      throw KernelError(error.kind, error.text + outcome, cause: error.cause)
+      throw KernelError(error.kind, error.text + outcome, hint: error.hint, cause: error.cause)
     }
     try run("release savepoint weir_append")
   }
@@ -350,7 +350,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
       let outcome: String = outcomeOfRollback(on: table)
       _ = library.setConnection(handle, Option.autocommit.rawValue, 1, 0)
       if mayBeCommitted { throw KernelError.unknownOutcome(of: error) }
-      throw KernelError(error.kind, error.text + outcome, cause: error.cause)
+      throw KernelError(error.kind, error.text + outcome, hint: error.hint, cause: error.cause)
     }
     try set(.autocommit, 1)
   }

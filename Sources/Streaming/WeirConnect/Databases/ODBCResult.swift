@@ -123,7 +123,8 @@ final class ODBCResult {
       default: (.string, .text)
       }
     var column: ForeignColumn = ForeignColumn(name, type, layout: layout)
-    column.widens = product == .sqlite || layout == .character
+    // A DOUBLE keeps any 15 digits.
+    column.isGuess = product == .sqlite || layout == .character || (code == 2 || code == 3) && !(1...15).contains(size)
     column.isExact = code == 2 || code == 3 || product == .sqlite && type == .double
     columns.append(column)
     widths.append(type != .string ? 80 : (1..<Self.widthMax / 4).contains(size) ? 4 * size + 4 : nil)

@@ -95,8 +95,8 @@ struct ODBCTarget {
     return product != .sqlite && text.hasSuffix(".0") ? String(text.dropLast(2)) : text
   }
 
-  /// Reports the values that the database would change without an error.
-  func reportChanges(in values: Vector) throws {
+  /// Refuses the values that the database would change without an error.
+  func refuseChanges(in values: Vector) throws {
     guard isKnown, let keeps = test(for: values) else { return }
     var changed: ForeignDecoder.Rows = ForeignDecoder.Rows()
     for row in 0..<values.count where !values.isNull(at: row) {
@@ -109,7 +109,7 @@ struct ODBCTarget {
       .changedValue, count: changed.count, target: "the database's column `\(column.name)`",
       example: values.type.isLiteral ? Loss.quoted(example) : example,
       hint: "the database rounds or cuts such values; choose another type there, or convert them first"
-    ).report()
+    ).refuse()
   }
 
   private func text(of values: Vector, at row: Int) -> String {

@@ -3,7 +3,7 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// The rows that one connection has appended inside a script's transaction. Its end would discard them silently.
+/// The rows that one connection has appended inside a script's transaction. Its end discards them, which is an error.
 final class UncommittedRows: Sendable {
   /// The connections of a site with such rows. The process may end without closing them.
   private final class Register: SiteService {
@@ -24,26 +24,24 @@ final class UncommittedRows: Sendable {
     }
   }
 
-  /// The latest `odbc::append`, and the number of all rows.
-  private let state: Mutex<(origin: WarningOrigin, count: Int, isFatal: Bool)?> = Mutex(nil)
+  /// The number of rows.
+  private let state: Mutex<Int?> = Mutex(nil)
 
   /// The question whether a statement has committed the rows, and the connection that can answer it.
   private struct Doubt {
     var isRaised: Bool = false
     weak var connection: ForeignConnection?
+    /// The site, if a client of a server has appended the rows.
+    weak var server: Site?
   }
 
   private let pending: Mutex<Doubt> = Mutex(Doubt())
 
   var isEmpty: Bool { state.withLock { $0 == nil } }
 
-  /// Whether the warning may be an error.
-  var isFatal: Bool { state.withLock { $0?.isFatal == true } }
-
   func add(_ count: Int, by call: borrowing Call) {
-    let origin: WarningOrigin = WarningOrigin(call)
-    let isFatal: Bool = call.session.fails(on: .openTransaction)
-    state.withLock { $0 = (origin, count + ($0?.count ?? 0), isFatal) }
+    state.withLock { $0 = count + ($0 ?? 0) }
+    pending.withLock { [site = call.session.peer == nil ? nil : call.session.site] in $0.server = site }
     pending.withLock { [connection = call.foreignConnection] in $0.connection = connection }
     let register: Register = call.session.site.services.service { Register() }
     register.entries.withLock { $0 = $0.filter { $0 !== self && !$0.isEmpty } + [self] }
@@ -66,12 +64,17 @@ final class UncommittedRows: Sendable {
     try connection.exclusively { connection.close() }
   }
 
-  /// - Throws: `.value` when warnings are errors.
+  /// Called when nobody could catch an error. The site reports it at its end, but a server does not end soon.
+  func reportRelease() {
+    guard let site = pending.withLock({ $0.server }) else { return }
+    do { try reportLoss() } catch { site.notifyOnce([ScriptError(error, at: .none).text]) }
+  }
+
   func reportLoss() throws {
-    guard let (origin, count, _) = state.withLock({ $0.take() }) else { return }
-    try origin.warn(
-      .openTransaction,
-      "the connection has ended inside a transaction, which discards \(count) appended \(count == 1 ? "row" : "rows")",
-      hint: "end the transaction with `odbc::execute(conn, \"commit\")`")
+    guard let count = state.withLock({ $0.take() }) else { return }
+    throw KernelError(
+      refusing: .openTransaction,
+      "a connection has ended inside a transaction, which discards \(count) appended \(count == 1 ? "row" : "rows")",
+      spelling: "end the transaction with `odbc::execute(conn, \"commit\")`, or with \"rollback\"")
   }
 }
