@@ -101,6 +101,15 @@ final class SearchTableHandle: HeapObject, SegmentedTable, TextRepresentable, Se
 
   /// Sends a message for each row, all or none.
   private func write(_ command: SearchMessage.Command, _ columns: [(number: Int, values: Vector)]) throws {
+    let batch = try Misfits.converting(columns.map(\.values)) { given in
+      try messages(command, Array(zip(columns.map(\.number), given)))
+    }
+    if batch.count > 0 { try withCluster { try $0.write(batch, to: name, definition) } }
+  }
+
+  private func messages(
+    _ command: SearchMessage.Command, _ columns: [(number: Int, values: Vector)]
+  ) throws -> SearchBatch {
     let texts = try columns.map { number, values in
       let index = schema.vectorIndexes.first { $0.column == number || schema.columns[$0.column].original == number }
       let separator =
@@ -124,7 +133,7 @@ final class SearchTableHandle: HeapObject, SegmentedTable, TextRepresentable, Se
       batch.add(message)
     }
     withExtendedLifetime(texts) {}
-    if batch.count > 0 { try withCluster { try $0.write(batch, to: name, definition) } }
+    return batch
   }
 }
 

@@ -65,7 +65,7 @@ struct BulkInsert {
     return made
   }
 
-  fileprivate func part(_ rows: TableSnapshot, for target: SeriesSite.Found, columns: [String]?) throws -> InsertPart {
+  func part(_ rows: TableSnapshot, for target: SeriesSite.Found, columns: [String]?) throws -> InsertPart {
     switch target {
     case .table(let table):
       let names = columns ?? table.columns.map(\.name)
