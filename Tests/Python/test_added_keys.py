@@ -59,24 +59,20 @@ def test_the_same_keys_remain_however_the_rows_are_split(tmp_path: Path, table: 
 
 
 @pytest.mark.parametrize(
-    ("query", "warning"),
+    ("query", "error"),
     [
-        ("select sum(x) from t group by g order by 1", "sort-key"),
-        ("select sum(x) from t group by g order by 1, 2", None),
+        ("select sum(x) from t group by g order by 1", None),
+        ("select sum(x) from t group by g order by 1, 2", "has no column 2"),
         ("select g, sum(x) from t group by g order by 2", None),
-        ("select * from t order by *", "sort-key"),
-        ("select 1 from t", "constant-row"),
-        ("select 1 where false", "constant-row"),
-        ("insert into t select 1, 2 from t", "constant-row"),
+        ("select * from t order by *", "sorts nothing"),
         ("select 1 from t limit 1; select distinct 1 from t; select 1; select 1, count(*) from t", None),
         ("select * from t where exists (select 1 from t union select 2 from t), 1 in (select 1 from t)", None),
-        ("select (select count(*) from t b where b.x > min(a.x)) from t a", "outer-aggregate"),
-        ("select (select sum(x)) from t", "outer-aggregate"),
+        ("select (select count(*) from t b where b.x > min(a.x)) from t a", "only columns of the outer query"),
+        ("select (select sum(x)) from t", "only columns of the outer query"),
         ("select (select sum(a.x + x) + max(a.x, 1) from t b) from t a", None),
         ("select (select sum(a.v)) from (select toArray(x) as v from t group by g) a", None),
     ],
 )
-def test_only_a_doubtful_reading_warns(tmp_path: Path, query: str, warning: str | None) -> None:
+def test_only_a_doubtful_reading_is_refused(tmp_path: Path, query: str, error: str | None) -> None:
     run = weir(tmp_path, f"t = table(1 1 2 as g, 5 6 7 as x)\n{query}")
-    assert run.returncode == 0, run.stderr
-    assert re.findall(r"(?m)\[([a-z-]+)\]$", run.stderr) == ([warning] if warning else [])
+    assert (run.returncode == 1 and error in run.stderr) if error else (run.returncode, run.stderr) == (0, "")

@@ -80,9 +80,10 @@ def test_portable_rejects_the_name(tmp_path):
     assert "cannot be redefined" in weir("--home", str(tmp_path), "--portable", "-c", "def rms(x): 1").stderr
 
 
-def test_only_names_of_the_manual_get_a_warning(tmp_path):
-    done = weir("--home", str(tmp_path), "--warnings-as-errors", "-c", "def rms(x): 1\ndef own(x): 2\nrms(0)")
-    assert (done.stdout, done.stderr.count("[hidden-builtin]")) == ("1\n", 1)
+def test_only_names_of_the_manual_get_a_hint(tmp_path):
+    (tmp_path / "a.dos").write_text("def rms(x): 1\ndef backup(x): 2\ndef own(x): 3")
+    done = weir("--home", str(tmp_path), "--check", str(tmp_path / "a.dos"))
+    assert (done.returncode, done.stderr.count("[hidden-builtin]")) == (0, 2)
 
 
 def test_a_view_keeps_both_meanings_of_a_name_in_a_string(tmp_path: Path) -> None:

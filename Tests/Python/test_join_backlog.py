@@ -36,9 +36,9 @@ def test_keys_that_never_repeat_are_forgotten(tmp_path):
 
 
 @pytest.mark.optimised
-@pytest.mark.parametrize(("setting", "status"), [("warningsAsErrors", 0), ("allWarningsAsErrors", 1)])
+@pytest.mark.parametrize(("setting", "status"), [("warningsAsErrors=false", 0), ("warningsAsErrors=true", 1)])
 def test_a_silent_input_is_reported(tmp_path, setting, status):
-    (tmp_path / "a.cfg").write_text(f"{setting}=true\n")
+    (tmp_path / "a.cfg").write_text(f"{setting}\n")
     script = "feed(engine, true, 0, 1000100); feed(engine, true, 1000100, 1); statistic(`numDropped)"
     run = weir(tmp_path, ENGINE + script, "--config", "a.cfg")
     assert (run.returncode, run.stdout) == (status, "" if status else "100\n") and "[join-backlog]" in run.stderr

@@ -51,12 +51,6 @@ DIFFERENCES = {
     "outside of queries `in` binds like a product": ("2 + 5 in [7]", 2, "select 2 + 5 in [7] from m", True),
     "`all` before a bracket is a call": ("select all (v) from m", True, "select all v from m", 7),
     "a function that is no name takes all after a blank": ("add{1} (3) * 2", 7, "add{1}(3) * 2", 8),
-    "a variable hides a column of the query around": (
-        "v = 1; select count(*) from m where exists (select * from table(7 as w) where w = v)",
-        0,
-        "v = 1; select count(*) from m where exists (select * from table(7 as w) where w = m.v)",
-        1,
-    ),
 }
 
 

@@ -82,15 +82,15 @@ def test_dates_and_durations_of_pandas(s):
     assert len(s.sql("select * from kept where wait between $a and $b", {"a": low, "b": high})) == 1
 
 
-def test_a_number_of_days_on_timestamps_warns(s):
+def test_a_number_of_days_on_timestamps_is_refused(s):
     s["kept"] = frame = pd.DataFrame({"d": pd.date_range("2024-01-01", periods=50)})
     s["zoned"] = frame.assign(d=frame["d"].dt.tz_localize("UTC"))
-    conditions = {"d > max(d) - 30": 1, "d > max(d) - 30d": 30, "date(d) > max(date(d)) - 30": 30}
     for table in ("frame", "kept", "zoned"):
-        with pytest.warns(weir.Warning) as caught:
-            for condition, count in conditions.items():
-                assert len(s.sql(f"select * from {table} where {condition}")) == count
-        assert [each.message.name for each in caught] == ["dates-as-timestamps"]
+        with pytest.raises(weir.Error, match="does not count days") as caught:
+            s.sql(f"select * from {table} where d > max(d) - 30")
+        assert caught.value.cause == "dates-as-timestamps"
+        for condition in ("d > max(d) - 30d", "date(d) > max(date(d)) - 30"):
+            assert len(s.sql(f"select * from {table} where {condition}")) == 30
 
 
 def test_habits_of_other_drivers_are_refused(s):

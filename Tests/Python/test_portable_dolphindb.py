@@ -193,6 +193,8 @@ RULES = {
     "S09008": ["@jit\ndef f(a) { if (a) return 1; return 1.0 }", "@jit\ndef f(a) { if (a) return 1; return 2 }"],
     "S09009": ["@jit\ndef f() { return }", "def f() { return }"],
     "S12008": ['keyed(t, {"ts": "bloomfilter"})', 'keyed(t, {"q": "bloomfilter"})'],
+    "constant-aggregate": ["select count(1) from t", "select sum(1) from t group by s", "select count(*) from t"],
+    "constant-row": ["select 1 from t", "select s from t where exists (select 1 from t)"],
     "count-distinct": ["select count(distinct s) from t", "select nunique(s), count(distinct(s)) from t"],
     "session-variable": [
         "k = 2; each(x -> x * k, 1 2)",

@@ -85,8 +85,8 @@ def test_no_order_changes_a_result_and_decimals_agree_with_doubles(source, tmp_p
         "mr(sqlDS(<select * from t>), part -> table([iif(part.x[0] < 1, 0, 0.25)] as x), , unionAll)",
     ],
 )
-def test_a_function_that_keeps_its_first_type_warns(text, tmp_path):
+def test_a_function_widens_its_first_type(text, tmp_path):
     table = "t = database(, VALUE, 0 1).createPartitionedTable(table([0] as x), `t, `x).append!(table(0 1 as x))\n"
     (tmp_path / "first.dos").write_text(table + text)
     done = weir("--warnings-as-errors", tmp_path / "first.dos")
-    assert done.returncode == 0 and "[first-type]" in done.stderr
+    assert (done.returncode, done.stderr) == (0, "") and "0.25" in done.stdout

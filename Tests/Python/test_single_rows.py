@@ -139,9 +139,9 @@ for (i in 0:7) try {{ n = tableInsert(e, rows[i:(i + 1)]) }} catch (error) {{ pr
 out.v"""
 
 
-@pytest.mark.parametrize(("metric", "options"), [("sum(qty * qty)", ["--warnings-as-errors"]), ("sum(time > day)", [])])
-def test_a_window_engine_refuses_only_the_row_that_fails(metric, options):
-    assert weir(*options, "-c", WINDOW.format(metric)).stdout == "2\n[3,2]\n"
+@pytest.mark.parametrize("metric", ["sum(qty * qty)", "sum(time > day)"])
+def test_a_window_engine_refuses_only_the_row_that_fails(metric):
+    assert weir("-c", WINDOW.format(metric)).stdout == "2\n[3,2]\n"
 
 
 def test_a_reactive_engine_goes_on_after_a_warning_that_is_an_error():
@@ -159,11 +159,11 @@ def feed(bid) { insert into source values (`A, bid, bid); flushStreaming() }
 """
 WARNED = {
     "engine": (
-        "overflow",
+        "too large for INT",
         "e = createReactiveStateEngine(`e, <[bid * ask, 1]>, source, out, `sym)\n"
         "subscribeTable(, `source, `a, 0, e, true); feed(1); feed(2); feed(100000)",
     ),
-    "query": ("overflow", "def f(m) { return exec q * q from m }\nfor (q in 1 2 3 100000) f(table([q] as q))"),
+    "query": ("too large", "def f(m) { return exec q * q from m }\nfor (q in 1 2 3 100000) f(table([q] as q))"),
     "chain": (
         "lost-fraction",
         "e = createReactiveStateEngine(`e, <[bid, ask]>, source, out, `sym)\n"

@@ -1,4 +1,4 @@
-"""Notices for habits of standard SQL, and for windows that are too short to be meant."""
+"""Errors for habits of standard SQL, and notes for windows that are too short to be meant."""
 
 import re
 from pathlib import Path
@@ -13,7 +13,7 @@ t[`time] = timestamp(t.sold)
 ON_DISK = 'p = database("dfs://d", VALUE, t.sold).createPartitionedTable(t, `p, `sold).append!(t); '
 NUMBER, QUOTES, APOSTROPHE, CONCAT = "compared with a number", "not the column", "doubled apostrophe", "separator"
 
-# The source location of the notice is marked with a `@`.
+# The source location of the error is marked with a `@`.
 CONDITIONS = [
     ("@month(sold) = 2", NUMBER),
     ("2 = @month(sold)", NUMBER),
@@ -50,21 +50,15 @@ STATEMENTS = [
 
 @pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(("statement", "text"), STATEMENTS)
-def test_a_habit_gives_one_notice_with_its_location(tmp_path: Path, statement: str, text: str) -> None:
+def test_a_habit_is_refused_with_its_location(tmp_path: Path, statement: str, text: str) -> None:
     run = weir(tmp_path, f"{TABLE}for (turn in 0:3) {{\n{statement.replace('@', '')}\n}}")
-    assert run.returncode == 0, run.stderr
-    assert re.fullmatch(rf"weir: -c:4:{statement.index('@') + 1}: warning: .*{re.escape(text)}.*\n", run.stderr)
+    assert run.returncode == 1
+    assert re.match(rf"-c:4:{statement.index('@') + 1}: value error: .*{re.escape(text)}", run.stderr), run.stderr
 
 
-def test_a_condition_that_leaves_no_partition_gives_a_notice(tmp_path: Path) -> None:
+def test_a_condition_that_leaves_no_partition_is_refused(tmp_path: Path) -> None:
     run = weir(tmp_path, f"{TABLE}{ON_DISK}exec count(*) from p where month(sold) = 2")
-    assert (run.stdout, run.stderr.count(NUMBER)) == ("0\n", 1)
-
-
-@pytest.mark.parametrize("function", ["runSQL", "runScript"])
-def test_texts_that_a_loop_builds_give_one_notice(tmp_path: Path, function: str) -> None:
-    run = weir(tmp_path, f'{TABLE}for (day in 10..20) {function}("select * from t where sold = 2024-01-" + day)')
-    assert (run.returncode, run.stderr.count(NUMBER)) == (0, 1)
+    assert (run.returncode, run.stdout, run.stderr.count(NUMBER)) == (1, "", 1)
 
 
 def test_scripts_that_mean_what_they_say_get_no_notice(tmp_path: Path) -> None:

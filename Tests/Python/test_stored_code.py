@@ -170,24 +170,6 @@ def test_partition_functions_of_format_5_keep_the_kernels_of_the_next_release(ru
         shifted(1); exec v from t""")[-2:] == ["3", "[2]"]
 
 
-@pytest.mark.parametrize(
-    ("text", "warns"),
-    [
-        ("update m set v = v -- w", True),
-        ("n = 1; update m set v = 1 where v > w -- abs(n)", True),
-        ("update m set v = v -- w\n  where w = 1", True),
-        ("update m set v = v\n- 1", True),
-        ("update m set v = v\n- 1 where w = 1", False),
-        ("update m set v = v -- unchanged", False),
-        ("update m set v = v -- don't touch w", False),
-        ("update m set v = v; -- w", False),
-    ],
-)
-def test_a_text_that_had_another_meaning_warns(text, warns):
-    done = weir("-c", TABLES + text)
-    assert (done.returncode, "[changed-meaning]" in done.stderr) == (0, warns), done.stderr
-
-
 def test_a_module_is_found_in_the_layout_of_the_vendors_repository(tmp_path):
     for path, value in [("ta/src/ta.dos", 1), ("ops/src/ops.dos", 2), ("ops.dos", 3)]:
         file = tmp_path / "own/clone" / path

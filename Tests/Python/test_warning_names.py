@@ -1,4 +1,4 @@
-"""Each kind of mistake has a named warning, which a comment or a setting silences, and an option makes an error."""
+"""Each note and hint has a name, by which a comment or a setting silences it, and an option makes it an error."""
 
 import re
 import subprocess
@@ -7,47 +7,32 @@ from pathlib import Path
 import pytest
 
 from test_notices import BINARY, weir
+from test_prompt import Terminal
 
 ROOT = Path(__file__).parents[2]
 SETUP = "t = table(`a`b`a as sym, 100000 250 301 as qty, 30000 2 3 as cents, now() + 0..2 as ts); x = 1 2 4\n"
-SERIES = "create database d; use d; create table m (ts timestamp, v int); "
-MISTAKES = {
-    "time-unit": [
-        "now() - 24h",
-        "keep = 7 * 24h; now() - keep",
-        "def older(age) { return now() - age }; older(24h)",
-        "select count(*) from t group by bar(ts, 1h)",
-        "select * from t where ts - prev(ts) > 1h",
-        "temporalAdd(now(), -2h, `d)",
-        "createTimeSeriesEngine(`e, 1h, 1, <sum(qty)>, t, table(1:0, `ts`v, [TIMESTAMP, LONG]), `ts)",
-        SERIES + "delete from m where ts < now() - 1M;",
-    ],
-    "hidden-variable": [
-        "for (sym in `a`b) print(exec sum(qty) from t where sym = sym)",
-        "def of(t, SYM) { return select * from t where t.sym in SYM }; of(t, `a`c)",
-        SERIES + "v = 1; select * from m where v = v;",
-    ],
-    "integer-division": [
-        "select sum(qty > 300) / count(*) from t",
-        "select 100 * sum(qty) / sum(cents) from t group by sym",
-        "select qty / cents from t",
-        "sum(x) / size(x)",
-        "pow(8, 1 / 3)",
-    ],
-    "overflow": ["select sum(qty * cents) from t", "select sum(qty * cents) from t group by sym", "t.qty * 100000"],
-    "number-condition": ["select * from t where qty = 250 or 300", "select * from t where qty > 200 & qty < 400"],
-    "python-habit": ["select qty ** 2 from t", "x ^ 2"],
+NOTES = {
+    "overflow": ["t.qty * 100000", "sum(take(t.qty, 20000) * 100000)"],
     "index-range": ["x[-1]", "s = 0; for (i in 0..size(t)) s += t.qty[i]"],
-    "unused-result": ["def clean(u) { u.nullFill(0); return u }", "for (i in x) { i == 2; print(i) }"],
     "lost-fraction": ["for (i in 0:3) x[i] = 0.4", "nullFill(1 NULL, 0.5)"],
     "lost-value": ["int(3000000000l)", 'date("soon")', "short(70000 1)", "int(select sym from t)"],
     "cut-string": ['double("12 kg")', 'int("1e")'],
     "unused-option": ['db = database(, VALUE, 1 2, engine="TSDB")'],
-    "sql-habit": ["select count(1) from t"],
-    "missing-return": ["def f(a) { a * 2 }; f(1) + 1"],
     "column-order": ["t.append!(select sym, cents, 1 as n, ts from t)"],
 }
-CASES = [(name, statement) for name, statements in MISTAKES.items() for statement in statements]
+CASES = [(name, statement) for name, statements in NOTES.items() for statement in statements]
+HINTS = [
+    ("integer-division", "select sum(qty > 300) / count(*) from t"),
+    ("integer-division", "pow(8, 1 / 3)"),
+    ("python-habit", "select qty ** 2 from t"),
+    ("python-habit", "x ^ 2"),
+    ("negative-slice", "x[-2:]"),
+    ("unused-result", "def clean(u) { u.nullFill(0); return u }"),
+    ("unused-result", "for (i in x) { i == 2; print(i) }"),
+    ("missing-return", "def f(a) { a * 2 }; f(1) + 1"),
+    ("missing-return", "def f(a) { b = a * 2 }; select f(qty) as v from t"),
+    ("missing-return", "y = each(def (v) { v * 2 }, 1 2)"),
+]
 MEANT = """
 1h + 2h; x + 1h; now() - 24H; size(x) / 2; select qty / 100, sum(qty) \\ count(*), floor(qty / cents) from t
 int(2.6); int("10.9"); double(" 1e3 "); date(now()); decimal32(0.125, 1); x[0] = 0.07 * 100; x[1] = round(2.5)
@@ -78,31 +63,51 @@ def test_a_mistake_warns_fails_or_is_silenced(tmp_path: Path, name: str, stateme
     assert (run.returncode, run.stderr) == (0, "")
 
 
+@pytest.mark.optimised(except_every=3)
+@pytest.mark.parametrize(("name", "statement"), HINTS)
+def test_a_hint_comes_from_a_check_and_not_from_a_run(tmp_path: Path, name: str, statement: str) -> None:
+    run = weir(tmp_path, SETUP + statement)
+    assert (run.returncode, run.stderr) == (0, "")
+    (tmp_path / "a.dos").write_text(SETUP + statement)
+    run = command(tmp_path, "--check", "a.dos")
+    assert run.returncode == 0 and run.stderr.count(f"[{name}]") == 1, run.stderr
+    run = weir(tmp_path, SETUP + statement, "--warnings-as-errors")
+    assert run.returncode == 1 and f"[{name}]" in run.stderr
+    run = weir(tmp_path, f"{SETUP}{statement} // weir: ignore {name}", "--warnings-as-errors")
+    assert (run.returncode, run.stderr) == (0, "")
+
+
+def test_the_prompt_gives_hints(tmp_path: Path) -> None:
+    terminal = Terminal(tmp_path)
+    try:
+        assert "[python-habit]" in terminal.run("3 ^ 2")
+        assert "[integer-division]" in terminal.run("select a / b from table(1 2 as a, 3 4 as b);")
+    finally:
+        terminal.close()
+
+
+@pytest.mark.parametrize("script", ["def rms(x): 1", "t = table([NULL, 1] as v); delete from t where v < 0"])
+def test_only_the_setting_for_all_stops_at_a_warning_without_a_changed_value(tmp_path: Path, script: str) -> None:
+    (tmp_path / "a.cfg").write_text("allWarningsAsErrors=true\n")
+    assert weir(tmp_path, script, "--warnings-as-errors").returncode == 0
+    assert weir(tmp_path, script, "--config", "a.cfg").returncode == 1
+
+
 @pytest.mark.parametrize("options", [[], ["--warnings-as-errors"]])
 def test_code_that_is_meant_stays_quiet(tmp_path: Path, options: list[str]) -> None:
     run = weir(tmp_path, SETUP + MEANT, *options)
     assert run.returncode == 0 and "warning" not in run.stderr, run.stderr
 
 
-@pytest.mark.parametrize(
-    "script",
-    [
-        "s = 0; for (i in 0:3000) s += 1000000",
-        "s = 0; for (i in 0:3000) s = s + 1000000",
-        "each(a -> a * a, 45000..47000)",
-        "select sum(a * a) from table(1..50000 as a) where a > 5",
-        "select sum(a * a) from table(1..50000 as a) group by a % 2",
-        "int(long(1..50000) * 50000)",
-    ],
-)
-def test_the_option_checks_every_row_and_turn(tmp_path: Path, script: str) -> None:
+@pytest.mark.parametrize("script", ["a = 1..50000; sum(a * a)", "int(long(1..50000) * 50000)"])
+def test_the_option_checks_every_row(tmp_path: Path, script: str) -> None:
     run = weir(tmp_path, script, "--warnings-as-errors")
     assert run.returncode == 1 and re.search(r"\[(overflow|lost-value)\]", run.stderr)
 
 
 def test_a_comment_covers_its_line_or_the_next_and_only_its_names(tmp_path: Path) -> None:
     script = """// weir: ignore-file python-habit
-    // weir: ignore lost-value, cut-string because the units are known
+    // weir: ignore lost-value, no-such-name, cut-string because the units are known
     int(["3 kg", "?"])
     int("3 kg") // weir: ignore lost-value
     int("?"); 3 ^ 2"""
@@ -114,14 +119,19 @@ def test_settings_silence_warnings_and_make_them_errors(tmp_path: Path) -> None:
     run = weir(tmp_path, 'int("3 kg"); int("?")', "--config", "a.cfg")
     assert (run.returncode, run.stdout) == (1, "3\n")
     (tmp_path / "a.cfg").write_text("disabledWarnings=cut\n")
-    assert "there is no warning `cut`" in weir(tmp_path, "1", "--config", "a.cfg").stderr
+    run = weir(tmp_path, "1", "--config", "a.cfg")
+    assert (run.returncode, run.stdout) == (0, "1\n") and "there is no warning `cut`" in run.stderr
+    (tmp_path / "a.cfg").write_text("disabledWarnings=time-unit\n")
+    assert weir(tmp_path, "now() - 24h", "--config", "a.cfg").returncode == 1
 
 
 def test_a_check_fails_on_warnings_only_with_the_option(tmp_path: Path) -> None:
-    (tmp_path / "a.dos").write_text("print(now() - 24h)\nprint(3 ^ 2) // weir: ignore python-habit\n")
+    (tmp_path / "a.dos").write_text("print((1 2)[-2:])\nprint(3 ^ 2) // weir: ignore python-habit\n")
     run = command(tmp_path, "--strict", "--check", "a.dos")
-    assert (run.returncode, re.findall(r"\[(.*)\]", run.stderr)) == (0, ["time-unit"])
+    assert (run.returncode, re.findall(r"\[([a-z-]+)\]", run.stderr)) == (0, ["negative-slice"])
     assert command(tmp_path, "--check", "--warnings-as-errors", "a.dos").returncode == 1
+    (tmp_path / "a.dos").write_text("print(now() - 24h)")
+    assert command(tmp_path, "--check", "a.dos").returncode == 1
 
 
 def test_an_option_after_the_script_is_refused_unless_the_script_reads_it(tmp_path: Path) -> None:
@@ -137,26 +147,17 @@ def test_each_entry_gets_its_warning_but_a_loop_does_not_flood(capsys: pytest.Ca
 
     with library.connect() as session:
         for column in "xyy":
-            session.run(f"select count(1) from table(1 2 as {column})")
-        assert capsys.readouterr().err.count("[sql-habit]") == 2
+            session.run(f"select {column}[-1] from table(1 2 as {column})")
+        assert capsys.readouterr().err.count("[index-range]") == 2
         for number in range(40):
             session.run(f'int("{number} kg")')
         assert capsys.readouterr().err.count("[cut-string]") == 16
 
 
-# These kinds are always errors.
-REFUSALS = {"kept-type", "null-column", "changed-value", "json-key", "null-integer", "table-case"}
-REFUSALS |= {"open-transaction", "skipped-compaction"}
-
-
-def test_the_manual_lists_every_name() -> None:
+def test_the_manual_lists_every_name_and_marks_the_fatal_notes() -> None:
     source = (ROOT / "Sources/Core/WeirTables/Warnings/Warning.swift").read_text()
-    names = {raw or case for case, raw in re.findall(r'case (\w+)(?: = "(.*)")?', source)}
-    assert names - REFUSALS == set(re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "docs/warnings.md").read_text(), re.M))
-
-
-def test_the_manual_marks_the_warnings_that_the_option_makes_fatal() -> None:
-    source = (ROOT / "Sources/Core/WeirTables/Warnings/Warning.swift").read_text()
-    names = [raw or case for case, raw in re.findall(r'case (\w+)(?: = "(.*)")?', source)]
-    marked = re.findall(r"^\| `([a-z-]+)` \| yes \|", (ROOT / "docs/warnings.md").read_text(), re.M)
-    assert set(marked) == set(names[: names.index("changed-meaning") + 1]) - REFUSALS
+    page = (ROOT / "docs/reference/warnings.md").read_text()
+    names = {case: raw or case for case, raw in re.findall(r'case (\w+)(?: = "(.*)")?', source)}
+    assert set(names.values()) == set(re.findall(r"^\| `([a-z-]+)` \|", page, re.M))
+    fatal = {names[case] for case in re.findall(r"\.(\w+)", source.partition("var changesValue")[2])}
+    assert fatal == set(re.findall(r"^\| `([a-z-]+)` \| yes \|", page, re.M))

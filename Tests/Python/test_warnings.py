@@ -14,8 +14,8 @@ def out(names) { return table(1:0, `time`sym <- names, [TIMESTAMP, SYMBOL] <- ta
 def dropped(x) { x * 2 }; def stored(x) { y = x * 2 }; def partly(x) { if (x[0] > 0) return x; else -x }
 def effect(x) { print("") }
 """
-ORDER, METRIC, LATE, RETURN = "`qty` goes into `price`", "goes into the column", "drops rows", "without `return`"
-KEY, SORT, PATTERN = "has no key", "is not sorted by `time`", 'write "yyyy-MM-dd'
+ORDER, METRIC, LATE = "`qty` goes into `price`", "goes into the column", "drops rows"
+KEY, PATTERN = "has no key", 'write "yyyy-MM-dd'
 SERIES = "createTimeSeriesEngine(`e, 1000, 1000, {}, ticks, out({}), `time, keyColumn=`sym)"
 ON_DISK = 'p = database("dfs://d", HASH, [INT, 2]).createPartitionedTable(t, `p, `qty); '
 TDENGINE = "create database d; use d; create table m (ts timestamp, price int, qty int); "
@@ -48,32 +48,14 @@ MISTAKES = [
     ("e = @createSessionWindowEngine(`e, 9, <sum(qty)>, ticks, out([`v]), `time, , `sym); e.append!(late)", LATE),
     ("e = @createAsofJoinEngine(`e, ticks, ticks, out([`v]), <ticks.qty>, `sym, `time); appendForJoin(e, true, late)"
      "; appendForJoin(e, false, late[0:1])", LATE),
-    ("select * from u where @dropped(qty) > 0", RETURN),
-    ("select @stored(qty) as s from u", RETURN),
-    ("x = @partly([-1]); y = partly([-2])", RETURN),
-    ("x = @effect(1) + 1", RETURN),
-    ("x = each(@dropped, 1 2)", RETURN),
-    ("x = each(@def (v) { v * 2 }, 1 2)", RETURN),
-    ("def outer1(v) { return @dropped(v) }", RETURN),
     ('select * from u where qty > @limits["ammount"]', 'did you mean "amount"?'),
     ('name = "size"; select * from u where qty > @limits[name]', KEY),
     ("for (i in 0:40) x = @limits.Amount", KEY),
     ('select * from u where qty > 2 * @limits["most"]', KEY),
     ('u[u.qty > @limits["most"]]', KEY),
-    ("@aj(late, late, `sym`time)", SORT),
-    ("select * from @wj(late, late, -5:0, <sum(qty)>, `sym`time)", SORT),
-    ("n = 20000; r = table(take(0..6, n) as sym, 1..n as time); r[`time, 9000] = 0; x = @aj(r, r, `sym`time)", SORT),
     ("@asof(4 2 3, 5)", "not in ascending order"),
-    ('@temporalParse("2024-03-15", "%Y-%m-%d")', PATTERN),
-    ('@temporalFormat(2024.03.15, "YYYY-MM-DD")', PATTERN),
-    ('@format(now(), "yyyy-mm-dd HH:MM")', PATTERN + ' HH:mm"'),
     ('@temporalFormat(now(), "yyyy-MM-dd hh:mm")', PATTERN + ' HH:mm"'),
-    ("""@temporalParse("2024-03-15T10", "yyyy-MM-dd'T'HH")""", PATTERN + 'THH"'),
-    ('@temporalParse("15 March 2024", "%d %B %Y")', "`.manual date-patterns`"),
     ('@temporalParse(["", "2024-03-15", "2024-03-16"], "yyyy/MM/dd")', 'the first string is "2024-03-15"'),
-    ("select @count(1) from u", "`count(*)`"),
-    ("select @count(1) from u group by qty", "`count(*)`"),
-    (ON_DISK + "p.append!(table([1.0] as price, [2] as qty)); select @count(1) from p", "`count(*)`"),
 ]  # fmt: skip
 
 
@@ -109,7 +91,7 @@ def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
     select count(qty), sum(qty > 1) from u
     create database d; use d; create table m (ts timestamp, v int); select count(1) from m;
     """
-    run = weir(tmp_path, SETUP + script)
+    run = weir(tmp_path, SETUP + script, "--warnings-as-errors")
     assert (run.returncode, run.stderr) == (0, "")
 
 

@@ -42,7 +42,7 @@ struct ExactTextTests {
 
   /// The fields that only record the spelling.
   private static let spelling: Set<String?> = [
-    "clauses", "isCalledWithMinus", "formerEnd", "ambiguity", "isVertical", "isExported",
+    "clauses", "isCalledWithMinus", "overflow", "ambiguity", "isVertical", "isExported",
   ]
 
   private static func fields(of value: Any, into list: inout [String]) {

@@ -88,11 +88,56 @@ enum { checked_rows = 512 };
   FLOAT_COMPARISON(place, greater_or_equal_##element, element, null, x >= y, !LESS(x, y, null)) \
   FLOAT_COMPARISON(place, not_equal_##element, element, null, x != y, DIFFERENT(null))
 
-// `wrapping` is the unsigned type for integers, which wraps around where a signed one is undefined.
-#define ARITHMETIC(place, type, element, null, wrapping) \
-  PAIRS(place, add_##type, element, element, EITHER_NULL(null) ? null : (element)((wrapping)x + (wrapping)y)) \
-  PAIRS(place, subtract_##type, element, element, EITHER_NULL(null) ? null : (element)((wrapping)x - (wrapping)y)) \
-  PAIRS(place, multiply_##type, element, element, EITHER_NULL(null) ? null : (element)((wrapping)x * (wrapping)y))
+#define ARITHMETIC(place, element, null) \
+  PAIRS(place, add_##element, element, element, EITHER_NULL(null) ? null : x + y) \
+  PAIRS(place, subtract_##element, element, element, EITHER_NULL(null) ? null : x - y) \
+  PAIRS(place, multiply_##element, element, element, EITHER_NULL(null) ? null : x * y)
+
+static _Thread_local size_t overflow_count;
+
+size_t weir_overflow_count(void) { return overflow_count; }
+
+// The loop also unites the bits of the magnitudes of each side, which bounds them. Null adds only the sign bit.
+#define BOUNDED_ROWS(element, null, wrapping, sign, x_of_row, y_of_row) \
+  for (size_t row = 0; row < count; row++) { \
+    element x = x_of_row, y = y_of_row; \
+    results[row] = EITHER_NULL(null) ? null : (element)((wrapping)x sign (wrapping)y); \
+    x_bits |= x < 0 ? -(wrapping)x : (wrapping)x; \
+    y_bits |= y < 0 ? -(wrapping)y : (wrapping)y; \
+  }
+
+// `wrapping` is the unsigned type, which wraps around where a signed one is undefined. The rows are tested one by one
+// only if the bounds of the two sides overflow. A result that equals null has overflowed too.
+#define WRAPPING(place, name, element, null, wrapping, sign, overflows, bounds_overflow) \
+  place static void name( \
+      const void *left_rows, bool left_is_one, const void *right_rows, bool right_is_one, void *result_rows, \
+      size_t count) { \
+    const element *left = left_rows, *right = right_rows; \
+    element *restrict results = result_rows, exact; \
+    wrapping x_bits = 0, y_bits = 0; \
+    if (right_is_one) { \
+      const element one = *right; \
+      BOUNDED_ROWS(element, null, wrapping, sign, left[row], one) \
+    } else if (left_is_one) { \
+      const element one = *left; \
+      BOUNDED_ROWS(element, null, wrapping, sign, one, right[row]) \
+    } else { \
+      BOUNDED_ROWS(element, null, wrapping, sign, left[row], right[row]) \
+    } \
+    if (!bounds_overflow((element)(x_bits & ~null), (element)(y_bits & ~null), &exact)) return; \
+    for (size_t row = 0; row < count; row++) { \
+      element x = left[left_is_one ? 0 : row], y = right[right_is_one ? 0 : row]; \
+      if ((overflows(x, y, &exact) || exact == null) && !EITHER_NULL(null)) { \
+        overflow_count++; \
+        return; \
+      } \
+    } \
+  }
+
+#define INTEGER_ARITHMETIC(place, type, element, null, wrapping) \
+  WRAPPING(place, add_##type, element, null, wrapping, +, __builtin_add_overflow, __builtin_add_overflow) \
+  WRAPPING(place, subtract_##type, element, null, wrapping, -, __builtin_sub_overflow, __builtin_add_overflow) \
+  WRAPPING(place, multiply_##type, element, null, wrapping, *, __builtin_mul_overflow, __builtin_mul_overflow)
 
 // Quotients are rounded towards minus infinity. Null is the smallest integer: without it, no quotient overflows.
 #define INTEGERS(type, element, null, wrapping) \
@@ -135,12 +180,12 @@ COMPARISONS(WEIR_CLONES, int32, int32_t)
 COMPARISONS(WEIR_CLONES, int64, int64_t)
 FLOAT_COMPARISONS(WEIR_CLONES, float, -FLT_MAX)
 FLOAT_COMPARISONS(WEIR_CLONES, double, -DBL_MAX)
-ARITHMETIC(, int8, int8_t, INT8_MIN, uint8_t)
-ARITHMETIC(, int16, int16_t, INT16_MIN, uint16_t)
-ARITHMETIC(WEIR_CLONES, int32, int32_t, INT32_MIN, uint32_t)
-ARITHMETIC(WEIR_CLONES, int64, int64_t, INT64_MIN, uint64_t)
-ARITHMETIC(, float, float, -FLT_MAX, float)
-ARITHMETIC(WEIR_CLONES, double, double, -DBL_MAX, double)
+INTEGER_ARITHMETIC(, int8, int8_t, INT8_MIN, uint8_t)
+INTEGER_ARITHMETIC(, int16, int16_t, INT16_MIN, uint16_t)
+INTEGER_ARITHMETIC(WEIR_CLONES, int32, int32_t, INT32_MIN, uint32_t)
+INTEGER_ARITHMETIC(WEIR_CLONES, int64, int64_t, INT64_MIN, uint64_t)
+ARITHMETIC(, float, -FLT_MAX)
+ARITHMETIC(WEIR_CLONES, double, -DBL_MAX)
 INTEGERS(int8, int8_t, INT8_MIN, uint8_t)
 INTEGERS(int16, int16_t, INT16_MIN, uint16_t)
 INTEGERS(int32, int32_t, INT32_MIN, uint32_t)

@@ -8,10 +8,16 @@ struct MetacodeNames {
   let home: ProgramSession
   let columns: QueryColumns
 
-  /// The expression with values in the place of variables.
+  /// The expression with values in the place of variables, and with the rules for overflow.
   /// - Parameter keepsOperands: replaces only called functions, and the variables of lambdas.
   func resolved(
     _ expression: Expression, _ variables: CapturedVariables, keepsOperands: Bool = false
+  ) throws -> Expression {
+    try substituted(expression.markingOverflow(), variables, keepsOperands: keepsOperands)
+  }
+
+  private func substituted(
+    _ expression: Expression, _ variables: CapturedVariables, keepsOperands: Bool
   ) throws -> Expression {
     var substitution = NameSubstitution { name, use, span in
       // A variable hides the function of its name only while it holds another function.
@@ -39,7 +45,7 @@ struct MetacodeNames {
       case .prefix(let callee, _): try columns.refuseMinus(after: callee)
       default: break
       }
-      return try substitution.replacement(part) { try resolved($0, variables, keepsOperands: keepsOperands) }
+      return try substitution.replacement(part) { try substituted($0, variables, keepsOperands: keepsOperands) }
     }.rewrite(expression)
   }
 

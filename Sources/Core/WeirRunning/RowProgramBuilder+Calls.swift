@@ -355,7 +355,7 @@ extension RowProgramBuilder {
     }
     survey.call(function, with: traits)
     if !survey.isRowwise || survey.computesNames { singleRowCalls.insert(span) }
-    switch StoredDefinition.isStarting ? nil : survey.combination {
+    switch StoredWork.isUnderWay ? nil : survey.combination {
     case nil: break
     case .aggregate(let called): throw noAggregate(called, at: span)
     case .builtin(let name, let inner):

@@ -39,7 +39,6 @@ package final class RowProgramBuilder {
   /// The locations of the calls that must get one row at a time.
   var singleRowCalls: Set<SourceSpan> = []
   /// See `Expression.spanOfProduct`.
-  private var product: SourceSpan?
 
   /// A new step, with a sample of each of its values.
   private typealias Draft = (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool, sources: Set<String>)
@@ -105,7 +104,7 @@ package final class RowProgramBuilder {
     guard Shortcut.singleRows.isOn, unknownSlots.isEmpty,
       samples.allSatisfy({ $0.cell.isScalar || $0.cell.vector != nil })
     else { return nil }
-    return try ScalarProgram(program, samples: samples.indices.map(sample), product: product)
+    return try ScalarProgram(program, samples: samples.indices.map(sample))
   }
 
   /// The columns that the program reads. The others may be of any length.
@@ -238,7 +237,6 @@ package final class RowProgramBuilder {
       case .value: expression.isArithmetic && !values.contains { $0.cell.elementType.isDecimal }
       case .list: true
       }
-    if case .value = operation, !session.failsOnWarnings { product = product ?? expression.spanOfProduct }
     steps.append(
       RowProgram.Step(
         slots: slots, operation: operation, isStateful: isStateful, isPlain: isPlain,

@@ -40,7 +40,7 @@ extension RunningFunction {
   package static func tmoving(_ call: borrowing Call) throws -> RunningFunction {
     let (function, session, window) = (try call.function(0), call.session, EmbeddedValue(call[3].copy()))
     guard !call.has(4) else { throw KernelError.unsupported("tmoving: `excludedPeriod` has no form for single rows") }
-    try call.checkSpan(3, of: call[1].elementType)
+    try call.checkSpan(3, of: call[1])
     let columns = try CalledColumns(call, 2)
     return columns.separated(
       .replaying(

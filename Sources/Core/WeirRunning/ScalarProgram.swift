@@ -47,13 +47,10 @@ package final class ScalarProgram {
   private let tags: [UInt64]
   /// The slots that have the values of the expressions after `run`.
   package let resultSlots: [Int]
-  private let product: SourceSpan?
 
-  /// - Parameters:
-  ///   - samples: a vector of the type of each slot.
-  ///   - product: see `Expression.spanOfProduct`.
+  /// - Parameter samples: a vector of the type of each slot.
   /// - Returns: nil where a step or a type has no form for scalars.
-  init?(_ program: RowProgram, samples: [Vector], product: SourceSpan?) throws {
+  init?(_ program: RowProgram, samples: [Vector]) throws {
     guard !samples.contains(where: { $0.storage.isNested || $0.type == .void }) else { return nil }
     let elements = try samples.map { try $0.nulls(1) }
     var steps: [Step] = []
@@ -79,7 +76,6 @@ package final class ScalarProgram {
     columns = ArgumentList(capacity: samples.count)
     for _ in samples { columns.push(.missing) }
     self.program = program
-    self.product = product
     self.steps = steps
     self.elements = elements
     hasNodes = steps.contains { $0.kind != .function }
@@ -108,7 +104,6 @@ package final class ScalarProgram {
   /// - Returns: false for a value that only a batch takes.
   /// - Throws: `.type` for a value that does not become one of its column.
   package func load(_ row: UnsafePointer<Cell>) throws -> Bool {
-    if let product, program.session.state.isGeneralRunDue(at: product) { return false }
     let cells = slots.base
     for column in tags.indices {
       if row[column].raw.tag == tags[column], !row[column].isHeap || row[column].heapKind == .string {

@@ -66,7 +66,8 @@ package final class WindowJoinProgram {
       for item in code.items {
         let binder = QueryBinder(
           session: home.session, scope: Scope(enclosing: nil, isTopLevel: true), columns: names.columns)
-        let resolved = try names.resolved(try TreeRewriter.countingRows.rewrite(item.expression), code.variables)
+        let counted = try TreeRewriter.countingConstants.rewrite(TreeRewriter.countingRows.rewrite(item.expression))
+        let resolved = try names.resolved(counted, code.variables)
         let expression = try countingWindow.rewrite(resolved)
         for value in WindowJoinProgram.values(of: expression, count: item.aliases.count) {
           metrics.append(

@@ -18,6 +18,6 @@ package enum AdminCatalog {
     Builtin("getConsoleJobs()") { call in .table(try ServerReport(call.session).consoleJobs()) },
     Builtin("getRunningQueries()") { call in
       .table(try ServerReport(call.session).queries(ConsoleJobs.of(call.session.site).list(for: call.session)))
-    }.givingWay,
+    },
   ]
 }

@@ -25,6 +25,6 @@ extension LanguageCatalog {
       }
       if call.name == "loadPlugin" { LoadedPlugIns.of(call.session.site).add(plugIn, by: call.session) }
       return .missing
-    }.givingWay
+    }
   }
 }

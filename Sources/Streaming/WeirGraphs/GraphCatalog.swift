@@ -18,7 +18,7 @@ package enum GraphCatalog {
       try GraphBoard.of(session).dropTable(name, in: session)
       return true
     }
-    let functions: [Builtin] = (control + tables + engines + status).map(\.givingWay)
+    let functions: [Builtin] = control + tables + engines + status
     let topic: FunctionTopic = FunctionTopic("Stream graphs", functions.callable(by: .unrestricted))
     return Extension(topics: [topic], hooks: [.graphs(hooks)])
   }

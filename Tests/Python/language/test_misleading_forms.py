@@ -8,6 +8,7 @@ import pytest
 from conftest import Server
 from test_notices import weir
 from test_prompt import Terminal
+from test_warning_names import command
 
 SERIES = """create database d keep 36500; use d; create table m (ts timestamp, v int)
 insert into m values ('2024-05-03 11:00:00', 1) ('2024-05-03 11:59:00', 2)
@@ -27,48 +28,55 @@ def warnings_of(folder: Path, script: str) -> tuple[list[str], str, str]:
 @pytest.mark.parametrize(
     ("bound", "spelling", "kept"),
     [
-        ("latest - 7200", "7200s", "[1,2]"),
-        ("latest - 86400", "86400s", "[2]"),
-        ("latest - day", "86400s", "[2]"),
-        ("latest - 24 * 3600", "86400s", "[2]"),
-        ("latest - (day + 5)", "86405s", "[2]"),
-        ("latest - 86400.0", "(86400.0) * 1s", "[2]"),
+        ("latest - 7200", None, "[1,2]"),
+        ("latest - 86400", "86400s", "[1,2]"),
+        ("latest - day", "86400s", "[1,2]"),
+        ("latest - 24 * 3600", "86400s", "[1,2]"),
+        ("latest - (day + 5)", "86405s", "[1,2]"),
+        ("latest - 86400.0", "(86400.0) * 1s", "[1,2]"),
         ("latest - (86400.0) * 1s", None, "[1,2]"),
-        ("(exec max(at) from marks) - 86400", "86400s", "[2]"),
-        ("(select max(at) from marks) - 86400", "86400s", "[2]"),
+        ("(exec max(at) from marks) - 86400", "86400s", "[1,2]"),
+        ("(select max(at) from marks) - 86400", "86400s", "[1,2]"),
         ("(select max(ts) from m) - 86400", None, "[2]"),
-        ("-86400 + latest", "86400s", "[2]"),
-        ("2024.05.03T12:00:00 - 86400", "86400s", "[2]"),
-        ("latest - seconds()", "(seconds()) * 1s", "[2]"),
+        ("-86400 + latest", "86400s", "[1,2]"),
+        ("2024.05.03T12:00:00 - 86400", "86400s", "[1,2]"),
+        ("latest - seconds()", "(seconds()) * 1s", "[1,2]"),
         ("latest - day * 1s", None, "[1,2]"),
-        ("latest - 1s - 86400", "86400s", "[2]"),
+        ("latest - 1s - 86400", "86400s", "[1,2]"),
         ("latest - 86400s", None, "[1,2]"),
         ("2024.05.03T12:00:00.000 - 86400", None, "[2]"),
     ],
 )
 def test_an_integer_beside_a_datetime(tmp_path: Path, bound: str, spelling: str | None, kept: str) -> None:
-    names, text, output = warnings_of(tmp_path, f"{SERIES}delete from m where ts < {bound};\nexec v from m")
-    assert output.splitlines()[-1] == kept
-    assert (names == ["date-unit"] and f"`{spelling}`" in text) if spelling else names == []
+    done = weir(tmp_path, f"{SERIES}delete from m where ts < {bound};")
+    assert (done.returncode == 1 and f"`{spelling}`" in done.stderr) if spelling else done.stderr == ""
+    assert weir(tmp_path, "exec v from d.m").stdout == f"{kept}\n"
 
 
-def test_an_inserted_time_and_a_column_beside_a_datetime(tmp_path: Path) -> None:
-    script = "insert into m values (latest + 10000, 3);\nexec v from m where ts > latest - v"
-    assert warnings_of(tmp_path, SERIES + script)[0] == ["date-unit", "date-unit"]
+@pytest.mark.parametrize("text", ["insert into m values (latest + 10000, 3);", "exec v from m where ts > latest - v"])
+def test_an_inserted_time_and_a_column_beside_a_datetime(tmp_path: Path, text: str) -> None:
+    done = weir(tmp_path, SERIES + text)
+    assert done.returncode == 1 and "counts ticks" in done.stderr
+
+
+def test_a_sql_file_keeps_the_units_of_tdengine(tmp_path: Path) -> None:
+    (tmp_path / "a.sql").write_text(
+        "create database d; use d; create table m (ts timestamp, v int);\n"
+        "insert into m values (now - 1h, 1) (now + 1h, 2);\n"
+        "delete from m where ts < now - 1M; delete from m where ts < now - 30; exec v from m where ts > today() - 30;"
+    )
+    done = command(tmp_path, "a.sql")
+    assert (done.stderr, done.stdout.splitlines()[-1]) == ("", "[2]")
 
 
 @pytest.mark.parametrize(
     ("script", "name", "result"),
     [
-        ("x[-2:]", "negative-slice", "[,,10,20,30]"),
-        ("x[:-1].size()", "negative-slice", "1"),
         ("x[1:]", None, "[20,30]"),
         ("exec min(nullif(co, -200)) from t", None, "2.5"),
         ("exec nullif(volume, 0) from t", None, "[,1,2]"),
         ("exec nullif(co, -200.0) from t", None, "[2.5,,3.5]"),
         ("nullIf(1.5 NULL, int(NULL))", None, "[1.5,]"),
-        ("head(select q, co from t order by q desc, 2).q", "query-comma", "3"),
-        ("head(select q, co from t where q > 1, 2).q", "query-comma", "2"),
         ("head((select q, co from t order by q desc, 2)).q", None, "3"),
         ("head(select q, co from t order by 1, 2).q", None, "1"),
         ("size(select q, co from t order by q, 2)", None, "3"),

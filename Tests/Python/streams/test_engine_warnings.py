@@ -109,7 +109,6 @@ SPANS = [
     "msum(indexedSeries(t.time, t.qty), $)",
     "window(sum, indexedSeries(t.time, t.qty), -$:@)",
     "bar(t.time, $)",
-    "bar(t.time[0], $)",
     "select sum(qty) from t group by bar(nanotime(time), $)",
     "dailyAlignedBar(t.time, 05:00:00.000000000, $)",
     'select sum(qty) from t[0:1] group by interval(time, $, "none")',
@@ -124,9 +123,11 @@ SPANS = [
 
 
 @pytest.mark.parametrize("code", SPANS)
-def test_a_small_number_as_a_span_of_nanoseconds_gives_one_warning(tmp_path: Path, code: str) -> None:
-    [line] = warnings(tmp_path, NANOSECONDS + code.replace("$", "60").replace("@", "0"))
-    assert line.startswith("weir: -c:3:") and "means 60 nanoseconds" in line and line.endswith("[nanosecond-span]")
+def test_a_small_number_as_a_span_of_nanoseconds_is_reported(tmp_path: Path, code: str) -> None:
+    run = weir(tmp_path, NANOSECONDS + code.replace("$", "60").replace("@", "0"))
+    # An engine has no rows yet, and a single time shows nothing.
+    is_refused = "Engine(" not in code and "t[0:1]" not in code
+    assert (run.returncode, run.stderr.count("means 60 nanoseconds")) == (int(is_refused), 1), run.stderr
     assert warnings(tmp_path, NANOSECONDS + code.replace("$", "1m").replace("@", "0m")) == []
 
 
@@ -134,10 +135,10 @@ def test_a_small_number_as_a_span_of_nanoseconds_gives_one_warning(tmp_path: Pat
     ("script", "count"),
     [
         (NANOSECONDS + "for (i in 1..100) x = tmsum(t.time, t.qty, 3600000)", 1),
-        (NANOSECONDS + "x = sessionWindow(t.time, 60); x = coevent(t.sym, t.time, 60)", 2),
+        (NANOSECONDS + "x = sessionWindow(t.time + 1, 60); x = coevent(t.sym, t.time + 1, 60)", 2),
         (NANOSECONDS + "x = tmsum(t.time, t.qty, 60000000000); x = bar(t.time, 5000000)", 0),
         (NANOSECONDS + "x = wj(t, t, 0:0, <count(qty)>, `sym`time); x = tmsum(long(t.time), t.qty, 60)", 0),
-        (NANOSECONDS + "x = bar(t.time, 60)  // weir: ignore nanosecond-span", 0),
+        (NANOSECONDS + "x = bar(t.time + 1, 60)  // weir: ignore nanosecond-span", 0),
         (MILLISECONDS + "x = tmsum(t.time, t.qty, 60); x = wj(t, t, -60:0, <count(qty)>, `sym`time)", 0),
     ],
 )
@@ -220,7 +221,7 @@ def test_the_end_of_a_script_names_an_engine_without_rows(tmp_path: Path, script
 @pytest.mark.parametrize(
     ("script", "kind"),
     [
-        (NANOSECONDS + "bar(t.time, 60)", "nanosecond-span"),
+        (NANOSECONDS + "bar(t.time + 1, 60)", "nanosecond-span"),
         (MILLISECONDS + bars("60"), "short-window"),
         (ASOF % "" + NO_QUOTES, "waiting-rows"),
         (STREAM + INSERT, "idle-engine"),

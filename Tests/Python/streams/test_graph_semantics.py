@@ -128,7 +128,7 @@ def test_the_results_of_a_function_are_checked(tmp_path: Path, before: str, step
       g.submit()
       for (v in 250 750) {{ appendOrcaStreamTable("in", table([1] as id, [v] as v)); flushStreaming() }}
       size(orca_table.out)"""
-    done = weir(tmp_path, script, "--warnings-as-errors")
+    done = weir(tmp_path, script)
     assert (done.returncode, done.stdout) == (0, "2\n"), done.stderr
     assert warning in done.stderr and done.stderr.count("warning:") == bool(warning), done.stderr
 

@@ -76,7 +76,7 @@ def run(folder: Path, script: str, setting: str = "") -> subprocess.CompletedPro
 
 @pytest.mark.parametrize(("name", "statement", "text"), MISTAKES)
 def test_a_mistake_gets_one_warning(tmp_path: Path, name: str, statement: str, text: str) -> None:
-    done = run(tmp_path, statement + ";", "warningsAsErrors=true")
+    done = run(tmp_path, statement + ";", "warningsAsErrors=false")
     assert done.returncode == 0 and text in done.stderr, done.stderr
     assert re.fullmatch(rf"weir: -c:5:\d+: warning: .* \[{name}\]\n", done.stderr)
 

@@ -71,7 +71,7 @@ package struct CommandOption: Sendable {
       summary: "make --check fail on unknown names, wrong calls and the warnings of --portable"),
     CommandOption(
       kind: .warningsAsErrors, names: ["--warnings-as-errors"], operand: .none,
-      summary: "fail at the first warning, before its statement changes anything"),
+      summary: "make errors of hints, and of notes about changed values"),
     CommandOption(
       kind: .plain, names: ["--plain"], operand: .none,
       summary: "turn off all shortcuts of the engine, to check a suspicious result. Scripts run much slower"),

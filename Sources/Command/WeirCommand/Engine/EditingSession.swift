@@ -19,7 +19,11 @@ final class EditingSession {
 
   func run(_ unit: SourceUnit, in session: SessionContext, lastValue: EmbeddedValue?) throws {
     session.modules.reportEdits(to: session)
-    defer { reportStaleHandlers(in: session) }
+    session.showsHints = true
+    defer {
+      session.showsHints = false
+      reportStaleHandlers(in: session)
+    }
     let body = { try session.run(unit.text, name: unit.name) }
     switch unit.origin {
     case .script: try body()

@@ -208,6 +208,8 @@ typedef void (*weir_pairs)(
 
 /// NULL where the operation is not defined for the type.
 weir_pairs weir_pairs_for(weir_operation operation, weir_element element);
+/// The number of calls of such loops, on this thread, in which a sum, difference or product of integers has overflowed.
+size_t weir_overflow_count(void);
 
 /// Writes `first` plus the number of each row whose flag is above zero. `rows` has room for `count`.
 /// Returns how many there are.

@@ -19,6 +19,16 @@ package enum Joining {
     return .vector(result)
   }
 
+  /// A scalar or vector in a type that also holds the values of `later`; see `Vector.widened`.
+  package static func widened(_ first: borrowing Cell, for later: borrowing Cell) throws -> Cell {
+    guard first.elementType != later.elementType || first.elementType.isDecimal, !first.isVoid,
+      let own = try first.isScalar ? Vector.repeating(first, count: 1) : first.vector,
+      let others = try later.isScalar ? Vector.repeating(later, count: 1) : later.vector,
+      case let wide = try own.widened(toHold: others), wide !== own
+    else { return first.copy() }
+    return first.isScalar ? wide.cell(at: 0) : .vector(wide)
+  }
+
   private static func joinedScalar(_ left: borrowing Cell, _ right: borrowing Cell) throws -> Vector {
     guard left.isScalar else { throw KernelError.type("a \(left.form) cannot be joined") }
     if right.tuple != nil || !right.isScalar && right.vector == nil || left.elementType.category == .other {

@@ -71,10 +71,6 @@ extension ScalarForms {
     guard let interval = units?.isExact == true ? units?.count : call.words(1).wholeNumber, interval > 0 else {
       return nil
     }
-    // The body gives the warning.
-    if units == nil, type.nanosecondsPerUnit == 1, NanosecondSpan.isImplausible(interval.magnitude), call.isCheckDue() {
-      return nil
-    }
     return value.isNullScalar ? value : scalar(TimeGrid(step: interval).start(before: value.integer), type)
   }
 

@@ -30,8 +30,8 @@ extension StandardCatalog {
       {
         return try Joining.joined(.vector(typed), call[1])
       }
-      let joined = try Joining.joined(call[0], call[1])
-      if let vector = joined.vector { try Loss.check(call[1], joinedTo: vector, by: "join") }
+      let joined = try Joining.joined(Joining.widened(call[0], for: call[1]), call[1])
+      if call[1].elementType.isLiteral, let vector = joined.vector { try Loss.check(call[1], for: vector) }
       return joined
     },
     Builtin("join!(mutable X, Y)") { call in

@@ -60,7 +60,7 @@ extension StandardCatalog {
     }
     let gap = try call.int(1)
     guard gap > 0 else { throw call.invalid(1, "must be positive") }
-    try call.checkSpan(1, of: values.type, takesDuration: false)
+    try call.checkSpan(1, of: .vector(values), takesDuration: false)
     let result = try Vector.empty(values.type, capacity: values.count)
     var session: (first: Int64, last: Int64)?
     for row in 0..<values.count {
@@ -257,7 +257,7 @@ extension StandardCatalog {
     }
     let window = try call.int(2)
     guard window >= 0 else { throw call.invalid(2, "must not be negative") }
-    try call.checkSpan(2, of: times.type, takesDuration: false)
+    try call.checkSpan(2, of: .vector(times), takesDuration: false)
     let keepsOrder = try call.bool(3, default: false)
     let rows = try (0..<times.count).filterRows { !times.isNull(at: $0) }
     let order = rows.map { (time: times.cell(at: $0).rawInteger, row: $0) }.sortedInline {

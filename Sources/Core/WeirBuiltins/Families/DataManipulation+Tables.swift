@@ -199,7 +199,8 @@ enum Layout {
           if rows == 0, !column.isEmpty, try givesWay(columns[place], to: Array(all)) {
             columns[place] = column.sharingHeader()
           } else if !column.isEmpty {
-            try Loss.check(.vector(column), joinedTo: columns[place], by: "unionAll")
+            columns[place] = try columns[place].widened(toHold: column)
+            if column.type.isLiteral { try Loss.check(column, for: columns[place], named: names[place]) }
             try columns[place].append(contentsOf: try column.asNulls(like: columns[place]) ?? column)
           }
         } else {

@@ -46,14 +46,14 @@ extension StandardCatalog {
     try BufferPool.checkRoom(rows: table.rowCount, columns: names.count)
     let order = try (0..<(names.count * table.rowCount)).mapRows { $0 % max(table.rowCount, 1) }
     let types = try labels(names, call).repeatedRuns((0...names.count).map { $0 * table.rowCount })
-    let values = try columns[0].emptyLike(capacity: order.count)
+    var values = try columns[0].emptyLike(capacity: order.count)
     for (name, column) in zip(names, columns) {
       guard column.type == columns[0].type, column.storage == columns[0].storage else {
         throw KernelError.type(
           "unpivot: the columns `\(names[0])` and `\(name)` are of different types, \(columns[0].type.name) and \(column.type.name)"
         )
       }
-      try Loss.check(.vector(column), joinedTo: values, by: "unpivot")
+      values = try values.widened(toHold: column)
       try values.append(contentsOf: column)
     }
     return .table(

@@ -17,10 +17,10 @@ extension StandardCatalog {
       },
       Builtin("getAllChunks()") { call in
         .table(try ChunkListing(call, top: nil).chunks(on: call.session.site.alias))
-      }.givingWay,
+      },
       Builtin("getClusterChunksStatus()") { call in
         .table(try ChunkListing(call, top: nil).status(on: call.session.site))
-      }.givingWay,
+      },
     ] + databaseUpkeep
 
   private static let databaseUpkeep: [Builtin] = [
@@ -36,7 +36,7 @@ extension StandardCatalog {
       return .vector(sizes)
     },
     emptyReport("getTSDBCompactionTaskStatus([count])", compactionColumns),
-    emptyReport("getPKEYCompactionTaskStatus([count])", compactionColumns).givingWay,
+    emptyReport("getPKEYCompactionTaskStatus([count])", compactionColumns),
     emptyReport(
       "getTransactionStatus()",
       [

@@ -14,7 +14,7 @@ extension StandardCatalog {
       }
       try naming(call.name) { try call.file(0).write(elements.slice(rows.lowerBound, rows.count)) }
       return .long(Int64(rows.count))
-    }.givingWay,
+    },
     Builtin("read!(handle, mutable holder, [offset=0], [length=1])") { call in
       guard !call[1].isScalar else {
         let read = try naming(call.name) { try call.file(0).readElements(like: try call.vectorOrScalar(1), 1) }

@@ -119,7 +119,7 @@ extension StandardCatalog {
     },
     Builtin("window(func, funcArgs, range)", running: RunningForm(columns: [1], make: RunningFunction.window)) { call in
       if let matrix = call[1].matrix, matrix.isIndexed, let labels = matrix.rowLabels {
-        try call.checkSpan(2, of: labels.type)
+        try call.checkSpan(2, of: .vector(labels))
       }
       return try HigherOrder.window(try call.function(0), call[1], call[2], call.session)
     },
@@ -127,13 +127,13 @@ extension StandardCatalog {
       "tmoving(func, T, funcArgs, window, [excludedPeriod])",
       running: RunningForm(columns: [1, 2], make: RunningFunction.tmoving)
     ) { call in
-      try call.checkSpan(3, of: call[1].elementType)
+      try call.checkSpan(3, of: call[1])
       let period = call.has(4) ? call[4].copy() : .void
       return try HigherOrder.tmoving(
         try call.function(0), try call.vector(1), call[2], call[3], excluding: period, call.session)
     },
     Builtin("twindow(func, funcArgs, T, range, [prevailing=false], [excludedPeriod])") { call in
-      try call.checkSpan(3, of: call[2].elementType)
+      try call.checkSpan(3, of: call[2])
       let period = call.has(5) ? call[5].copy() : .void
       let prevailing = try call.int(4, default: 0)
       return try HigherOrder.twindow(

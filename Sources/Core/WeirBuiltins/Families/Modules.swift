@@ -33,7 +33,7 @@ extension StandardCatalog {
       let (text, overwrites) = (try call.string(0), try call.bool(1, default: false))
       let session = call.session
       return .string(try naming(call.name) { try session.modules.upload(text, overwriting: overwrites, session) })
-    }.givingWay.callable(by: .unrestricted),
+    }.callable(by: .unrestricted),
     Builtin("clearCachedModules()") { call in
       call.session.modules.clear()
       return .missing
@@ -53,7 +53,7 @@ extension StandardCatalog {
     Builtin("test(scriptFile, [outputFile], [testMemLeaking=false])") { call in
       try runTests(call)
       return .missing
-    }.givingWay,
+    },
     Builtin("run(scriptFile, [newSession=false], [clean=false])") { call in
       let path = try call.string(0)
       let text = try naming(call.name) { try call.session.host.disk.text(of: path) }

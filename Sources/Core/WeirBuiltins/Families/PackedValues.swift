@@ -10,7 +10,7 @@ extension StandardCatalog {
       }
       guard call[0].vector != nil || call[0].table != nil else { throw call.expected(0, "a vector or a table") }
       return try Cell(object: CompressedObject(call[0]), kind: .resource)
-    }.givingWay,
+    },
     Builtin("decompress(X)") { call in
       // A server's result of `compress` has been expanded on its way.
       if call[0].vector != nil || call[0].table != nil { return call[0].copy() }
@@ -18,8 +18,8 @@ extension StandardCatalog {
         throw call.expected(0, "a value that `compress` gave")
       }
       return try compressed.value()
-    }.givingWay,
-    Builtin("tensor(X)") { call in Cell(object: try TensorObject.make(call[0]), kind: .resource) }.givingWay,
+    },
+    Builtin("tensor(X)") { call in Cell(object: try TensorObject.make(call[0]), kind: .resource) },
     Builtin("pipeline(initTasks, followers, [queueDepth=2])") { call in
       let tasks = try functions(call, 0)
       let followers = try functions(call, 1)
@@ -32,7 +32,7 @@ extension StandardCatalog {
         if !slab[0].isMissing { results.push(slab[0].copy()) }
       }
       return results.count > 0 ? .vector(results) : .missing
-    }.givingWay,
+    },
   ]
 
   private static func functions(_ call: borrowing Call, _ index: Int) throws -> [Function] {

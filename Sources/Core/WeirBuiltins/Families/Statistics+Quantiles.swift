@@ -26,7 +26,7 @@ extension StandardCatalog {
     Builtin("stat(X)", wantsArgumentNames: true) { call in try statistics(call) },
     Builtin("summary(X, [interpolation], [characteristic], [percentile], [precision], [partitionSampling])") { call in
       try Summary.table(call)
-    }.with(.volatile).givingWay,
+    }.with(.volatile),
   ]
 
   /// - Parameter whole: the second argument that stands for the greatest value.

@@ -22,7 +22,7 @@ extension StandardCatalog {
       let table = try call.table(0)
       guard table.kind.isStream else { throw call.expected(0, "a stream table") }
       return .string(table.snapshot.stampedColumn ?? "")
-    }.givingWay,
+    },
     Builtin(
       "mvccTable([X], [colNames], [colTypes], [path], [tableName], [defaultValues|defaultValue], [allowNull], args...)",
       wantsArgumentNames: true, body: multiVersionTable),

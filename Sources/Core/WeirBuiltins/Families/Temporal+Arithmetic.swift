@@ -36,7 +36,7 @@ extension StandardCatalog {
       let closed = try call.string(2, default: "left")
       guard closed == "left" || closed == "right" else { throw call.invalid(2, "must be 'left' or 'right'") }
       let (closesRight, threads) = (closed == "right", call.session.host.threads)
-      try call.checkSpan(1, of: call[0].elementType)
+      try call.checkSpan(1, of: call[0])
       let bars: Cell
       if let intervals = call[1].vector {
         bars = try TemporalArguments.bars(call, intervals, closesRight: closesRight)
@@ -51,7 +51,7 @@ extension StandardCatalog {
       return try OperatorKernel.apply(.add, bars, .int(0))
     }.onScalars { ScalarForms.bar($0) },
     Builtin("dailyAlignedBar(X, timeOffset, n, [timeEnd], [mergeSessionEnd=false])") { call in
-      try call.checkSpan(2, of: call[0].elementType)
+      try call.checkSpan(2, of: call[0])
       return try mapping(call) { values in
         let starts = try TemporalArguments.clocks(call, 1, values.type)
         let ends = try call.has(3) && !call[3].isVoid ? TemporalArguments.clocks(call, 3, values.type) : []

@@ -44,7 +44,7 @@ extension StandardCatalog {
     Builtin(
       "tmovingWindowData(T, X, window, [leftClosed=false])",
       running: RunningForm(columns: 0..<2) { call in
-        try call.checkSpan(2, of: call[0].elementType)
+        try call.checkSpan(2, of: call[0])
         let (span, isLeftClosed) = (EmbeddedValue(call[2].copy()), try call.bool(3, default: false))
         return .replaying(
           check: { columns, groups, kept in try RunningFunction.checkTimes(columns[0], groups, kept) },
@@ -56,7 +56,7 @@ extension StandardCatalog {
       }
     ) { call in
       let data = try Builtin.checked(call, try call.vectorOrScalar(1))
-      try call.checkSpan(2, of: call[0].elementType)
+      try call.checkSpan(2, of: call[0])
       return .vector(
         try listedTimeWindows(
           try call.vectorOrScalar(0), data, call[2], isLeftClosed: try call.bool(3, default: false)))

@@ -29,7 +29,7 @@ enum WindowArguments {
 
   private static func starts(_ call: borrowing Call, _ window: Int, _ labels: Vector) throws -> [Int] {
     guard call[window].isScalar, !call[window].isNull else { throw call.expected(window, "a number or a DURATION") }
-    try call.checkSpan(window, of: labels.type)
+    try call.checkSpan(window, of: .vector(labels))
     return try TimeSpan.windowStarts(labels, span: call[window])
   }
 
@@ -57,7 +57,7 @@ enum WindowArguments {
 
   /// The length of a window along the times in the first argument.
   static func length(_ call: borrowing Call, _ window: Int) throws -> TimeLength {
-    try call.checkSpan(window, of: call[0].elementType)
+    try call.checkSpan(window, of: call[0])
     return try TimeLength(call[window])
   }
 }

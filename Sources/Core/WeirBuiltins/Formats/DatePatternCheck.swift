@@ -14,6 +14,22 @@ private enum DatePatternCheck {
       return (sides[0], sides[1])
     }
 
+  /// A quick test that most right patterns fail.
+  static func mayBeForeign(_ pattern: String) -> Bool {
+    var (last, hasMonth, hasMinute): (UInt8, Bool, Bool) = (0, false, false)
+    for byte in pattern.utf8 {
+      switch Unicode.Scalar(byte) {
+      case "%", "'", "Y", "D", "I", "O", "f", "i", "1", "2": return true
+      case "M" where last == UInt8(ascii: ":"), "S" where last == UInt8(ascii: ":"): return true
+      case "M": hasMonth = true
+      case "m": hasMinute = true
+      default: break
+      }
+      last = byte
+    }
+    return hasMinute && !hasMonth && pattern.utf8.contains(UInt8(ascii: "y"))
+  }
+
   /// The pattern that is probably meant; the same one when nothing is wrong.
   static func translation(of pattern: String) -> String {
     var (rest, result) = (pattern[...], "")
@@ -23,8 +39,6 @@ private enum DatePatternCheck {
       result += found?.own ?? "\(next)"
       rest = rest.dropFirst(found?.foreign.count ?? 1)
     }
-    // Without AM or PM, `hh` is meant as the hours up to 23.
-    if pattern.contains("hh"), !pattern.contains("a") { result.replace("hh", with: "HH") }
     // In `yyyy-mm-dd` the minutes are meant as the month.
     guard result.contains("yy"), !result.contains("M"), let minutes = result.firstRange(of: "mm"),
       !hasHour(String(result[..<minutes.lowerBound]))
@@ -37,25 +51,30 @@ private enum DatePatternCheck {
 }
 
 extension Call {
-  /// The date pattern in an argument, with a warning if it is written as in another language.
+  /// The date pattern in an argument, which is refused if it is written as in another language.
   func datePattern(_ index: Int) throws -> TemporalPattern {
     let text = try string(index)
-    if isCheckDue() { try checkDatePattern(text) }
+    try checkDatePattern(text)
     return try TemporalPattern(text)
   }
 
   /// Checks the column `format` of a schema.
   func checkDatePatterns(in schema: Table) throws {
-    guard isCheckDue(), case let rows = schema.snapshot, let index = rows.columnIndex("format") else { return }
+    guard case let rows = schema.snapshot, let index = rows.columnIndex("format") else { return }
     for row in 0..<rows.rowCount { try checkDatePattern(rows.columns[index].text(at: row)) }
   }
 
   private func checkDatePattern(_ text: String) throws {
-    guard text.utf8.count <= 100, case let meant = DatePatternCheck.translation(of: text), meant != text else { return }
-    try warn(
-      .datePattern,
-      "the letters of the date pattern \"\(text)\" mean something else in this language",
-      hint: meant.contains("%") ? "`.manual date-patterns` lists the letters" : "write \"\(meant)\"")
+    let meant: String =
+      text.utf8.count <= 100 && DatePatternCheck.mayBeForeign(text) ? DatePatternCheck.translation(of: text) : text
+    // Without AM or PM, `hh` is probably meant as the hours up to 23.
+    let hasHalfDays: Bool = text.utf8.contains(UInt8(ascii: "h")) && text.contains("hh") && !text.contains("a")
+    guard meant != text || hasHalfDays else { return }
+    let right: String = hasHalfDays ? meant.replacing("hh", with: "HH") : meant
+    let mistake: Mistake = Mistake(
+      .datePattern, at: span, "the letters of the date pattern \"\(text)\" mean something else in this language",
+      spelling: right.contains("%") ? "`.manual date-patterns` lists the letters" : "write \"\(right)\"")
+    try meant == text ? session.warn(mistake) : session.refuse(mistake)
   }
 
   /// Warns when several strings were parsed, and none has matched the pattern.

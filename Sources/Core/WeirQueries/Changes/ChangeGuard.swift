@@ -7,10 +7,10 @@ final class ChangeGuard {
   private let conditions: [Expression]
   private let settings: [UpdateStatement.Setting]
   private let span: SourceSpan
-  /// The plan that was checked last, and the parts of its conditions that may be numbers.
-  private var checked: (plan: QueryPlan, suspects: [PlannedExpression])?
+  /// The plan that was checked last, the parts of its conditions that may be numbers, and their `ClockOffset`s.
+  private var checked: (plan: QueryPlan, suspects: [PlannedExpression], offsets: [PlannedExpression])?
   /// The plan that has chosen rows last, and its conditions that a null may pass.
-  private var compared: (plan: QueryPlan, tests: [NullComparison])?
+  private var compared: (plan: QueryPlan, bounds: [NullBound], tests: [NullComparison])?
 
   init(conditions: [Expression], settings: [UpdateStatement.Setting] = [], at span: SourceSpan) {
     self.conditions = conditions
@@ -27,35 +27,45 @@ final class ChangeGuard {
       column: { columns.index(of: $0) }, isVariable: { lowerer.isVariable($0, scope) },
       isUnusedParameter: { [span] in scope.isParameter($0, namedOnlyAt: span) }
     ).check(conditions: conditions, settings: settings)
-    guard !settings.isEmpty, let source = session.sources[span],
-      let dashes = FormerSubtraction(inUpdateAt: span, of: source, session),
-      dashes.operands.allSatisfy({ columns.index(of: $0) != nil || lowerer.isVariable($0, scope) })
-    else { return }
-    try session.warn(
-      .changedMeaning, at: dashes.span, "`--` begins a comment here, but was two minus signs in Weir 0.4",
-      hint: "write `//` for a comment, or `a - -b` to subtract")
   }
 
   /// Checks the rows that the conditions of a query have left.
-  /// - Throws: as `NullComparison.check`.
+  /// - Throws: as `NullBound.check` and `NullComparison.check`.
   func checkNulls(_ query: QueryExecution) throws {
-    guard query.rows.rowCount > 0, query.session.site.settings.configuration.isNullLowest else { return }
+    guard query.rows.rowCount > 0 else { return }
     if compared?.plan !== query.plan {
-      compared = (query.plan, query.statement.conditions.flatMap(\.conjuncts).compactMap(NullComparison.init))
+      let terms: [Expression] = query.statement.conditions.flatMap(\.conjuncts)
+      let bounds: [NullBound] = terms.compactMap { NullBound($0, isDelete: settings.isEmpty, query.binder) }
+      compared = (query.plan, bounds, terms.compactMap(NullComparison.init))
     }
+    for bound in compared?.bounds ?? [] { try bound.check(query) }
+    guard query.session.site.settings.configuration.isNullLowest else { return }
     for test in compared?.tests ?? [] { try test.check(query) }
   }
 
+  /// The same for a statement with `context by`, whose query filters its rows by itself.
+  func checkNulls(before query: QueryExecution) throws {
+    let terms: [Expression] = query.statement.conditions.flatMap(\.conjuncts)
+    guard terms.contains(where: { NullBound($0, isDelete: settings.isEmpty, query.binder) != nil }),
+      try terms.allSatisfy({ try $0.isRepeatable(query) })
+    else { return }
+    let filtered: QueryExecution = QueryExecution(query.plan, query.source, query.frame)
+    try filtered.filterSource()
+    try checkNulls(filtered)
+  }
+
   /// Checks the values of conditions that may be numbers.
-  /// - Throws: as `NumericCondition.requireFlags`.
+  /// - Throws: as `NumericCondition.requireFlags` and `ClockOffset.check`.
   func checkNumbers(_ plan: QueryPlan, _ source: SourceRows, _ frame: Frame) throws {
     guard !frame.session.legacy.skipsChangeChecks else { return }
     if checked?.plan !== plan {
       let suspects = NumericCondition.suspects(in: plan.statement.conditions) { part in
         plan.columns.index(of: part).map { source.columns[$0].type }.map(\.isIntegerLike) ?? false
       }
-      checked = (plan, suspects.map { PlannedExpression($0) })
+      let offsets: [Expression] = ClockOffset.counts(in: plan.statement.conditions)
+      checked = (plan, suspects.map { PlannedExpression($0) }, offsets.map { PlannedExpression($0) })
     }
+    for offset in checked?.offsets ?? [] { try ClockOffset.check(offset, QueryExecution(plan, source, frame)) }
     for suspect in checked?.suspects ?? [] {
       let value = try QueryExecution(plan, source, frame).value(of: suspect)
       // A vector of integers in a variable is a flag, as a column is.

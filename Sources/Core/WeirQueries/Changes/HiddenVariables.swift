@@ -2,7 +2,7 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// Finds the variables that an `update` or `delete` is meant to read, but that a column of their name hides.
+/// Finds the variables that a statement is meant to read, but that a column of their name hides.
 ///
 /// Beside a parameter `orderid`, the condition `orderId = orderid` compares the column with itself, and holds for all
 /// rows.
@@ -41,12 +41,14 @@ package struct HiddenVariables {
     for expression in conditions + settings.map(\.value) { try expression.forEachPart(search) }
   }
 
-  /// A query only gets a warning, where `check` rejects a change.
-  func warn(of conditions: [Expression], in session: SessionContext) throws {
+  /// Checks the conditions of a query.
+  func refuse(in conditions: [Expression], _ session: SessionContext) throws {
     do { try check(conditions: conditions, settings: []) } catch let error as ScriptError where error.kind == .name {
-      try session.warn(.hiddenVariable, at: error.span, error.text, hint: "rename the variable")
+      try session.refuse(.hiddenVariable, at: error.span, error.text, spelling: Self.spelling)
     }
   }
+
+  private static let spelling: String = "rename the variable; for the column, write the name of its table before it"
 
   private func check(sides: [Expression]) throws {
     let columns = sides.map(plainColumns)
@@ -80,7 +82,7 @@ package struct HiddenVariables {
     guard case .name(let name) = operand.kind, isHidden(name.text) else { return }
     throw ScriptError(
       .name, "`\(name.text)` is ambiguous: the statement reads the column, not the variable of that name",
-      at: operand.span, hint: "rename the variable; for the column, write the name of its table before it")
+      at: operand.span, hint: Self.spelling, cause: .refused(Warning.hiddenVariable.rawValue))
   }
 
   private static let comparingFunctions: Set<String> = [

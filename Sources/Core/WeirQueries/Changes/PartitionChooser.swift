@@ -28,6 +28,7 @@ final class PartitionChooser {
     }
     frame.pin(view, of: table)
     plans.subqueryResults.forgetAnswers()
+    try plans.findDayMatches(view.dayColumns, of: SourceRows(view.shape, name: name), frame)
     chosen = prunes ? try plans.partitions(of: view, name: name, frame) : view.all
     return chosen
   }

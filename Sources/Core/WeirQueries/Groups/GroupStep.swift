@@ -205,7 +205,6 @@ extension ItemAnalysis {
         if !operands.contains(where: { $0 === operand }) { operands.append(operand) }
         return GroupOperation.operand(operands.firstIndex { $0 === operand } ?? 0, at: rest.span)
       }
-      binder.lowerer.reportHabits(in: rest, binder.columns)
       return try rest.replacingOperands(by: combined)
     }
     let expression = try combined(item.rest)

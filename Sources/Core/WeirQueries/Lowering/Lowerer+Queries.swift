@@ -282,6 +282,7 @@ extension Lowerer {
       if collector.hasColumnRange || statement.operatesOnTuples {
         statement = try columnLists.rewriter.rewrite(statement)
       }
+      statement = try countingConstants(in: statement, collector).markingOverflow()
       if collector.hasWindowFunction, let split = try GroupedWindows.split(statement, self, scope) {
         return lowerSelect(split, scope, outer: outer, at: span)
       }
@@ -317,6 +318,25 @@ extension Lowerer {
       outer: outer)
     chooseOperators(of: query)
     return query
+  }
+
+  /// See `TreeRewriter.countingConstants`. The other queries of the statement may read time-series tables.
+  private func countingConstants(in written: SelectStatement, _ words: NameCollector) throws -> SelectStatement {
+    guard written.source != nil, mayCountConstants(words) else { return written }
+    let rewriter: TreeRewriter = .countingConstants
+    var query: SelectStatement = written
+    query.items = try rewriter.rewrite(written.items)
+    query.conditions = try written.conditions.map { try rewriter.rewrite($0) }
+    query.having = try written.having.map { try rewriter.rewrite($0) }
+    for (index, key) in written.order.enumerated() {
+      query.order[index].expression = try rewriter.rewrite(key.expression)
+    }
+    return query
+  }
+
+  private func mayCountConstants(_ words: NameCollector) -> Bool {
+    ["count", "sum"].contains { words.names.contains($0) }
+      && ["count", "sum"].allSatisfy { function(named: $0) is BuiltinFunction }
   }
 
   private var columnLists: ColumnLists { ColumnLists(function: { self.function(named: $0) }) }
@@ -373,17 +393,31 @@ extension Lowerer {
     do {
       statement = try FunctionSpelling(collector.names, self, scope)?.rewriter.rewrite(written) ?? written
       if collector.hasColumnRange { statement = try columnLists.rewriter.rewrite(statement) }
+      switch statement.kind {
+      case .update, .delete:
+        if mayCountConstants(collector) { statement = try TreeRewriter.countingConstants.rewrite(statement) }
+      default: break
+      }
+      statement = try statement.markingOverflow()
     } catch { return failedAction(ScriptError(error, at: span)) }
     capture(collector, scope, at: span)
     switch statement.kind {
     case .insert(let insert): return lowerInsert(insert, scope, collector, at: span)
     case .update(let update):
-      checkDays(in: update.conditions)
+      hintAtDays(in: update.conditions)
       return lowerUpdate(update, scope, collector, at: span)
     case .delete(let delete):
-      checkDays(in: delete.conditions)
+      hintAtDays(in: delete.conditions)
       return lowerDelete(delete, scope, collector, at: span)
     default: return failedAction(.unsupported, "this statement cannot be run yet", at: span)
+    }
+  }
+
+  /// Shows in an analysis what `ChangeGuard` refuses when the statement runs.
+  private func hintAtDays(in conditions: [Expression]) {
+    guard recorder != nil else { return }
+    for count in ClockOffset.counts(in: conditions) {
+      if let number = count.integerLiteral, let mistake = ClockOffset.mistake(number, at: count.span) { hint(mistake) }
     }
   }
 

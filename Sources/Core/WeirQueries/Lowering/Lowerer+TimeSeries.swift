@@ -15,9 +15,9 @@ extension Lowerer {
     }
     guard isTimeSeries(statement, scope), let series = session.timeSeries else { return nil }
     noteDatabases(of: statement)
-    checkMonths(in: statement)
     recorder?.seriesStatements[statement.span] = statement
-    return TimeSeriesAction(statement, series, capturedNodes(scope) { $0.visit(statement) })
+    let action: Action = TimeSeriesAction(statement, series, capturedNodes(scope) { $0.visit(statement) })
+    return refusing(unitMistake(inSeries: statement), action, scope)
   }
 
   /// Nil for a query on other tables.
@@ -30,13 +30,15 @@ extension Lowerer {
     _ query: SelectStatement, _ series: any TimeSeriesStatements, _ scope: Scope, at span: SourceSpan
   ) -> Node {
     recorder?.seriesStatements[span] = query.statement
-    for condition in query.conditions { condition.forEachOperand { checkSelfComparison($0, scope) } }
+    var mistake: Mistake?
+    for condition in query.conditions { condition.forEachOperand { mistake = mistake ?? selfComparison($0, scope) } }
     var tables: [(name: String, node: Node)] = []
     let outer = exchange(&expandsCommonTables, with: query.hints.contains(SelectStatement.commonTableHint))
     defer { expandsCommonTables = outer }
     let rest = takingOrdinaryTables(of: query, scope, into: &tables)
     let variables = capturedNodes(scope) { $0.visit(rest) }
-    return TimeSeriesQueryNode(rest, series, CapturedNodes(nodes: variables.nodes + tables), span: span)
+    let node: Node = TimeSeriesQueryNode(rest, series, CapturedNodes(nodes: variables.nodes + tables), span: span)
+    return mistake.map { GuardNode(node, refusing: $0) } ?? node
   }
 
   /// A query on time-series tables with clauses of the script language, such as `context by`; nil for any other query.

@@ -16,6 +16,7 @@ final class OpenQuery {
     self.source = try OpenSource.open(
       source, first: nil, defersSubqueries: true, for: node.needsPlanner ? nil : node.plans, frame)
     let layout = self.source.layout
+    try node.plans.findDayMatches(self.source.dayColumns, of: layout, frame)
     shape = QueryExecution(try node.plans.plan(for: layout, frame.session), layout, frame)
   }
 

@@ -2,17 +2,6 @@ import WeirRuntime
 import WeirSyntax
 
 extension Expression {
-  /// The place of its first product. Only columns are checked for overflow, so a shortcut for scalars leaves the runs
-  /// in which that check is due to the general way.
-  package var spanOfProduct: SourceSpan? {
-    var found: SourceSpan?
-    _ = hasPart { part in
-      if case .binary(.multiply, _, _) = part.kind { found = part.span }
-      return found != nil
-    }
-    return found
-  }
-
   /// Whether it gives for scalars the element that it gives for columns of one row: it has only arithmetic, comparisons
   /// and elementwise built-ins. `and` and `or` skip an operand of scalars, and so treat its null in another way. `%`
   /// rounds in another way, and `-` gives a zero a sign.

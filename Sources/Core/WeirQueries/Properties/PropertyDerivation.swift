@@ -290,7 +290,7 @@ final class PropertyDerivation {
     guard case .fixed(let origins?) = container, origins.count == 1, keys.count == 1, keys[0].isRows else {
       return whole(expression, [container] + keys, after: before)
     }
-    var isInteger = column(indices[0]).map(binder.columns.integers.contains) == true
+    var isInteger = binder.columns.type(at: column(indices[0]))?.category == .integral
     if case .binary(let operation, _, _) = indices[0].kind {
       isInteger = [.add, .subtract, .divide, .modulo].contains(operation)
     }

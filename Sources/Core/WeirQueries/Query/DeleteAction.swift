@@ -68,7 +68,8 @@ final class DeleteAction: Action {
         try removed
         ?? table.removeRows { snapshot in
           defer { if isCompound { frame.statement?.endReading() } }
-          return try chosenRows(of: SourceRows(snapshot, of: table, name: qualifier), isPartitioned: false, frame)
+          let rows: SourceRows = SourceRows(snapshot, of: table, name: qualifier)
+          return try plans.subqueryResults.inRun { try chosenRows(of: rows, isPartitioned: false, frame) }
         }
     } catch { throw placed(error) }
     return .normal
@@ -125,7 +126,8 @@ final class DeleteAction: Action {
     }
     // `context by … having`: the rows that `having` leaves.
     rows.append(RowNumberColumn.name, try RowNumberColumn.make(for: rows))
-    let plan = try plans.plan(changing: rows, frame, isPartitioned: isPartitioned)
-    return try RowNumberColumn.rows(try QueryExecution(plan, rows, frame).run().columns[0])
+    let query = QueryExecution(try plans.plan(changing: rows, frame, isPartitioned: isPartitioned), rows, frame)
+    try plans.changeGuard?.checkNulls(before: query)
+    return try RowNumberColumn.rows(try query.run().columns[0])
   }
 }

@@ -80,7 +80,7 @@ struct GroupPlan {
         || item.key == nil && item.value.properties(query).blocker != nil
     }
     comparedColumns = addedCount == 0 || items.contains(where: aggregates) ? nil : addedCount..<names.count
-    let offset: Int = try query.positionOffset(in: names, itemCount: names.count - addedCount)
+    let offset: Int = query.positionOffset(in: names, itemCount: names.count - addedCount)
     positionOffset = offset
     known.role = { [names] value in
       try matcher.key(value).map { .key($0) }

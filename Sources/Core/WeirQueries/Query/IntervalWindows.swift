@@ -92,11 +92,12 @@ struct IntervalArguments {
     return units
   }
 
-  /// As `units`, for a length along the times. It warns of a `NanosecondSpan`.
+  /// As `units`, for a length along the times. It reports a `NanosecondSpan`.
   func timeSpan(_ name: String, of type: ElementType, or calendar: TradingCalendar? = nil) throws -> Int64? {
     guard let units = try units(name, of: type, or: calendar) else { return nil }
     if type.nanosecondsPerUnit == 1, let value = try value(name) {
-      try NanosecondSpan(value, of: type)?.report("`\(name)` of `\(call.name.rawValue)`", at: span, in: query.session)
+      try NanosecondSpan(value, of: type)?
+        .report("`\(name)` of `\(call.name.rawValue)`", moments(), at: span, in: query.session)
     }
     return units
   }

@@ -201,6 +201,8 @@ private struct LevelPruning {
     _ low: borrowing Cell, _ high: borrowing Cell, from first: Vector?, to last: Vector?, isOpen: Bool
   ) throws -> [Int] {
     var isLeft = [Bool](repeating: true, count: scheme.count)
+    // The query needs its rows to refuse a date beside a number.
+    if low.elementType.isTemporal, (first ?? last)?.type.isNumeric == true { return Array(isLeft.indices) }
     if let first {
       try keep(&isLeft, OperatorKernel.apply(isOpen ? .greater : .greaterOrEqual, high, first.cell(at: 0)))
     }

@@ -14,17 +14,17 @@ extension QueryBinder {
     return found
   }
 
-  /// Warns of an aggregate in a subquery that reads only outer columns. Standard SQL computes it over the rows of the
-  /// outer query, and Weir for each of them.
+  /// Refuses an aggregate in a subquery that reads only outer columns. Standard SQL computes it over the rows of the
+  /// outer query, and the subquery would get one of them at a time.
   func checkOuterAggregates(in statement: SelectStatement) throws {
     var own: SelectStatement = statement
     own.commonTables = []
     own.setOperations = []
     for call in aggregates(in: own.children) where readsOnlyOuterColumns(call) {
-      try lowerer.session.reportHabit(
+      try lowerer.session.refuse(
         .outerAggregate, at: call.span,
         "this aggregate reads only columns of the outer query, and gets one of its rows at a time",
-        hint: "compute it in a subquery of its own, as in `(select min(x) from t)`")
+        spelling: "compute it in a subquery of its own, as in `(select min(x) from t)`")
     }
   }
 

@@ -2,7 +2,7 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-// A select of constants has one row in DolphinDB, and a row for each matching row in standard SQL.
+// A select of constants has a row for each matching row, as in standard SQL.
 extension QueryExecution {
   /// Whether no item reads a column or aggregates the rows.
   func selectsConstants() throws -> Bool {
@@ -32,16 +32,12 @@ extension QueryExecution {
     return result
   }
 
-  /// Removes the row of constants if no row matches and the use of the query allows it. Warns where one row stands for
-  /// another number of rows.
+  /// Repeats the row of constants for each matching row. An operand and `exists` need only one of them.
   func matchConstants(_ result: inout QueryResult) throws {
-    guard result.rowCount != rows.rowCount, let use = plan.use, try selectsConstants() else { return }
+    guard result.isScalar || rows.rowCount == 0, let use = plan.use, try selectsConstants() else { return }
     if rows.rowCount == 0, use > .script { return try result.gather([]) }
-    guard result.isScalar, use <= .rows,
-      try rows.rowCount == 0 || !statement.isDistinct && rowRange(rows.rowCount).count > 1
-    else { return }
-    try session.reportHabit(
-      .constantRow, at: statement.span, "a select of constants gives one row, however many rows match",
-      hint: "select a column too, or test for rows with `exists`")
+    guard result.isScalar, use <= .rows, statement.source != nil || rows.rowCount == 0 else { return }
+    try result.gather([Int](repeating: 0, count: rows.rowCount))
+    result.isScalar = false
   }
 }

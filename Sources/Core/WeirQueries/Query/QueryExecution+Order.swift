@@ -55,8 +55,7 @@ extension QueryExecution {
 
   private func sortPlan(_ names: [String], _ hasSource: Bool, _ sorter: ResultSorter) throws -> SortPlan {
     if let known = plan.sorting, known.names == names, known.hasSource == hasSource { return known }
-    let offset: Int =
-      try statement.sortedMembers?.groupedItemCount.map { try positionOffset(in: names, itemCount: $0) } ?? 0
+    let offset: Int = statement.sortedMembers?.groupedItemCount.map { positionOffset(in: names, itemCount: $0) } ?? 0
     let keys = try statement.order.map { item -> SortPlan.Key in
       if let column = try sortColumn(item.expression, in: names, offset: offset) { return .resultColumn(column) }
       return hasSource ? .value(try sorter.binder.bind(item.expression)) : .unplanned
@@ -66,23 +65,13 @@ extension QueryExecution {
     return made
   }
 
-  /// The number of added keys that the positions of `order by` skip. It is 0 if a position exceeds the items, because
-  /// the clause then counts the columns of the result.
+  /// The number of added keys that the positions of `order by` skip.
   /// - Parameter itemCount: the number of columns that the written items make, which are the last of `columns`.
-  func positionOffset(in columns: [String], itemCount columnCount: Int) throws -> Int {
-    let names: [String] = columns.filter { !InstantColumn.isName($0) }
-    let itemCount: Int = columns.suffix(columnCount).count { !InstantColumn.isName($0) }
-    let offset: Int = names.count - itemCount
-    let positions: [Int] = statement.order.compactMap(\.expression.integerLiteral)
-    guard offset > 0, let key = statement.order.first(where: { $0.expression.integerLiteral != nil })?.expression,
-      positions.allSatisfy({ $0 >= 1 && $0 <= itemCount }), !session.rules(at: key.span).positionsCountAddedKeys
+  func positionOffset(in columns: [String], itemCount: Int) -> Int {
+    guard let key = statement.order.first(where: { $0.expression.integerLiteral != nil })?.expression,
+      !session.rules(at: key.span).positionsCountAddedKeys
     else { return 0 }
-    try session.reportHabit(
-      .sortKey, at: key.span,
-      "position \(positions[0]) is the selected item `\(names[offset + positions[0] - 1])`; "
-        + "up to release 0.6.0 it was `\(names[positions[0] - 1])`",
-      hint: "sort by the name of the column")
-    return offset
+    return columns.dropLast(itemCount).count { !InstantColumn.isName($0) }
   }
 
   /// The result column that a key of `order by` refers to: by its position, from 1, or as `resultColumn` finds it.

@@ -39,7 +39,10 @@ package final class QueryExecution {
   package var statement: SelectStatement { plan.statement }
 
   package func run() throws -> QueryResult {
-    if let result = try aggregatesOfFilteredRows() { return result }
+    do { if let result = try aggregatesOfFilteredRows() { return result } } catch  where error.isIntegerOverflow {
+      // That scan also computes rows that the conditions reject.
+      rows = SelectedRows(source, session.host.threads)
+    }
     try filterSource()
     guard let clause = plan.grouping else {
       if let roll = try rollCall() {
@@ -149,8 +152,10 @@ package final class QueryExecution {
         mask = RowMask(rowCount: rows.rowCount, session.host.threads)
       }
       let value: Cell
-      do { value = try evaluate(bound) } catch  where isFirstTry && ErrorCause.of(error) == Node.cutString {
-        // Another condition may reject the rows that a cast has refused.
+      do { value = try evaluate(bound) } catch
+        where isFirstTry && (ErrorCause.of(error) == Node.cutString || error.isIntegerOverflow)
+      {
+        // Another condition may reject the rows that a cast has refused, or that overflow.
         if ([condition] + pending).allSatisfy({ $0.properties(self).isRowwise }) {
           let terms: [PlannedExpression] = condition.expression.conjuncts.map { PlannedExpression($0) }
           if terms.count > 1 { pending = (terms + pending)[...] } else { postponed.append(condition) }

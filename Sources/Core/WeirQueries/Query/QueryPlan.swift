@@ -222,6 +222,7 @@ package final class QueryPlans {
   let outer: OuterRow?
   let subqueryResults = SubqueryResults()
   private var known: [QueryPlan] = []
+  private var dayMatches: DayMatches = DayMatches()
   /// Checks each new plan of an `update` or `delete`; nil for a query.
   var changeGuard: ChangeGuard?
   /// Whether the items are results that the statement may name: those of `select` and `exec`.
@@ -243,6 +244,17 @@ package final class QueryPlans {
     self.outer = outer
   }
 
+  /// Finds the `DayMatches` of this run. It comes before `plan`.
+  /// - Parameter columns: the timestamps that are partitioned by their dates.
+  func findDayMatches(_ columns: [Int], of layout: SourceRows, _ frame: Frame) throws {
+    let found: DayMatches = try DayMatches(statement.conditions, columns, of: layout, scope, frame)
+    guard changeGuard == nil else { return try found.refuse(in: frame.session) }
+    if found.places != dayMatches.places { (dayMatches, known) = (found, []) }
+  }
+
+  /// The same for a table without partitions.
+  func forgetDayMatches() { if !dayMatches.places.isEmpty { (dayMatches, known) = (DayMatches(), []) } }
+
   /// The plans of a statement that is made from this one, and has no other words.
   func changed(_ change: (inout SelectStatement) -> Void) -> QueryPlans {
     var other = statement
@@ -263,6 +275,7 @@ package final class QueryPlans {
     }
     let meanings = NameMeanings(names, scope, session)
     var statement = statement
+    statement.conditions = try dayMatches.applied(to: statement.conditions)
     if namesResults {
       let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
       statement = try ResultNames(binder, outer: outer).resolve(statement)
@@ -296,17 +309,13 @@ package final class QueryPlans {
     let isVariable = { [scope] (name: String) in lowerer.isVariable(name, scope) }
     if changeGuard == nil, names.contains(where: { plan.columns.index(of: $0) != nil && isVariable($0) }) {
       try HiddenVariables(column: { plan.columns.index(of: $0) }, isVariable: isVariable)
-        .warn(of: statement.conditions, in: session)
+        .refuse(in: statement.conditions, session)
     }
     plan.columns.outer = outer
     plan.columns.subqueryResults = subqueryResults
     if namesResults { plan.use = use }
     if outer != nil {
       try QueryBinder(session: session, scope: scope, columns: plan.columns).checkOuterAggregates(in: statement)
-    }
-    if let star = statement.order.first(where: \.expression.isStar) {
-      try session.reportHabit(
-        .sortKey, at: star.expression.span, "`order by *` sorts nothing", hint: "list the columns")
     }
     guard Shortcut.cachedPlans.isOn else { return plan }
     if known.count == QueryPlans.countMax { known.removeFirst() }

@@ -56,6 +56,7 @@ package indirect enum QuerySource {
     do {
       if let files = try TextAsTable.table(of: value, name: name, for: plans, frame) { value = files }
       guard let view = try frame.partitions(of: value) else {
+        plans.forgetDayMatches()
         if let table = value.table, table.trackingTransaction != nil, plans.outer?.isActive != true {
           try table.prepare(for: frame.session)
           return .tracked(table, try frame.unnotedSnapshot(of: table), name: name)
@@ -68,6 +69,7 @@ package indirect enum QuerySource {
         return .rows(try rows(value, name, at: node.span, frame))
       }
       let shape = SourceRows(view.shape, name: name)
+      try plans.findDayMatches(view.dayColumns, of: shape, frame)
       let plan = try plans.plan(for: shape, frame.session, isPartitioned: true)
       return .segments(try SegmentSource(view, name: name, QueryExecution(plan, shape, frame)), plan)
     } catch { throw ScriptError(error, at: node.span) }

@@ -35,7 +35,7 @@ struct RangePruning {
     return left
   }
 
-  /// Whether a test equates timestamps with dates. Its warning comes from the rows that do not match.
+  /// Whether a test equates timestamps with dates. Its note comes from the rows that do not match.
   private func matchesMidnight(_ test: PartitionPruning.Test) -> Bool {
     guard test.target.function == nil, DateComparison.timestamps.contains(view.shape.columns[test.target.column].type)
     else { return false }

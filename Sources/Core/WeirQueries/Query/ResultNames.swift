@@ -69,10 +69,10 @@ struct ResultNames {
         let name = ResultNames.word(first), hasOneEqualsSign(after: first)
       else { return nil }
       guard !hasValue(name) else {
-        try session.reportHabit(
-          .sqlHabit,
-          at: first.span, "`\(name)` exists, so `\(name) = …` compares it and does not name the result",
-          hint: "write `… as \(name)` to name the result, or `==` to compare")
+        try session.refuse(
+          .sqlHabit, at: first.span,
+          "`\(name)` exists, so `\(name) = …` compares it and does not name the result",
+          spelling: "write `… as \(name)` to name the result, or `==` to compare")
         return part
       }
       alias = Identifier(name, span: first.span)

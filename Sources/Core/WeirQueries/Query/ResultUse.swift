@@ -6,9 +6,9 @@ import WeirTables
 ///
 ///     lowerSelect(statement, scope, outer: nil, at: span).read(as: .rows)
 package enum ResultUse: Comparable {
-  /// A script gets the result. A select of constants has one row, whichever rows match.
+  /// A script gets the result.
   case script
-  /// A subquery, a member of a set operation, or the rows of an `insert`. Constants give no row if no row matches.
+  /// A subquery, a member of a set operation, or the rows of an `insert`. Without a matching row it has no rows.
   case rows
   /// As `rows`, for `exists`, to which the number of rows does not matter.
   case existence
@@ -68,7 +68,7 @@ extension SelectItem {
 }
 
 extension Subquery {
-  /// Tells whether the subquery stands for one value, or is taken whole. An `exec` of constants stays a scalar.
+  /// Tells whether the subquery stands for one value, or is taken whole.
   func read(isValue: Bool) {
     guard let node = query as? QueryNode, !node.statement.isExec || node.statement.hasOneItemOfGroups else { return }
     node.plans.use = isValue ? .values : .rows

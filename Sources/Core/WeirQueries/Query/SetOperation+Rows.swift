@@ -4,7 +4,7 @@ import WeirSyntax
 import WeirTables
 
 extension SetOperation {
-  /// Applies the operation. The result has the names and types of `first`, apart from its columns of the type VOID.
+  /// Applies the operation. The result has the names of `first`, and its types unless a value would change.
   package func apply(to first: inout QueryResult, _ second: QueryResult, _ frame: Frame) throws {
     var own: Range<Int> = first.comparedColumns ?? first.columns.indices
     var other: Range<Int> = second.comparedColumns ?? second.columns.indices
@@ -16,6 +16,7 @@ extension SetOperation {
     frame.willStore(at: query.span)
     for (left, right) in zip(own, other) {
       first.columns[left] = try first.columns[left].typed(like: second.columns[right]).preceding(second.columns[right])
+      if kind == .union { first.columns[left] = try first.columns[left].widened(toHold: second.columns[right]) }
     }
     let count: Int = first.rowCount
     let compared: [Vector]

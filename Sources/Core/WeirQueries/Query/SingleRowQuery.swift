@@ -65,7 +65,6 @@ final class SingleRowQuery {
   /// Whether the types of the items may change with a variable.
   private let readsVariables: Bool
   /// See `Expression.spanOfProduct`.
-  private let product: SourceSpan?
 
   static func canPlan(_ statement: SelectStatement) -> Bool { statement.hasOnly(clauses) }
 
@@ -111,7 +110,6 @@ final class SingleRowQuery {
     names = query.plan.uniqueNames(result.names)
     operands = read.sorted()
     self.readsVariables = readsVariables
-    product = (terms + planned.map(\.value)).lazy.compactMap(\.expression.spanOfProduct).first
   }
 
   private static func takesScalars(_ expression: Expression, _ binder: QueryBinder) -> Bool {
@@ -146,7 +144,6 @@ final class SingleRowQuery {
       var columns = table.readInPlace({ $0.rowCount == 1 && shape.fits($0) ? $0.columns : nil }),
       plan.isCurrent(in: frame.session)
     else { return nil }
-    if let product, frame.state.isGeneralRunDue(at: product) { return nil }
     var partner: Int = 0
     if let lookup {
       guard let (found, row) = try find(columns, lookup, frame) else { return nil }

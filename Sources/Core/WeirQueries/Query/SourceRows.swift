@@ -227,7 +227,7 @@ package struct SourceRows {
       lists: columns.indices.filter { columns[$0].hasLists },
       folderKeys: columns.indices.filter { columns[$0].isFolderKey },
       keyLabels: columns.indices.reduce(into: [:]) { $0[$1] = columns[$1].keyLabel })
-    made.integers = columns.indices.filter { columns[$0].type.category == .integral }
+    made.types = columns.map(\.type)
     return made
   }
 

@@ -175,7 +175,7 @@ extension TableJoin {
 }
 
 extension TableJoin {
-  /// Warns of keys by which wrong rows match.
+  /// Reports keys by which wrong rows match.
   func checkKeys(at span: SourceSpan) throws {
     let searchesTime: Bool = method == .asof || method.hasWindow
     if searchesTime { try checkTimeIsLast(at: span) }
@@ -183,20 +183,20 @@ extension TableJoin {
       if right.columns[key.right].type == .date { try checkMidnight(key.left, of: left, at: span) }
       if left.columns[key.left].type == .date { try checkMidnight(key.right, of: right, at: span) }
     }
-    try checkOrder(at: span)
   }
 
-  /// Warns of `aj(t, q, `time`sym)`. A sequence number may follow a date, or other keys and a time.
+  /// Refuses `aj(t, q, `time`sym)`. A number after the time may be a sequence number, and gets a note at most.
   private func checkTimeIsLast(at span: SourceSpan) throws {
     let types: [ElementType] = keys.map { left.columns[$0.left].type }
     guard let last = types.last, !last.isTemporal, let time = types.lastIndex(where: \.isTemporal),
       last.isLiteral || time == 0 && types[time] != .date && types[time] != .month
     else { return }
-    try session.reportHabit(
+    let mistake: Mistake = Mistake(
       .asofKey, at: span,
       "`\(method.rawValue)` takes its last key `\(left.names[keys[keys.count - 1].left])` for the time, "
         + "so only equal values of `\(left.names[keys[time].left])` match",
-      hint: "put the time last among the keys")
+      spelling: "put the time last among the keys")
+    try last.isLiteral ? session.refuse(mistake) : session.warn(mistake)
   }
 
   private func checkMidnight(_ column: Int, of rows: SourceRows, at span: SourceSpan) throws {
@@ -204,18 +204,5 @@ extension TableJoin {
       session.isWanted(.midnightMatch, at: span), DateComparison.hasTimeOfDay(.vector(try rows.column(column)))
     else { return }
     try DateComparison.warnOfMidnight(rows.names[column], at: span, in: session)
-  }
-
-  /// Warns when the right table of an as-of or window join is not sorted by time within each key.
-  private func checkOrder(at span: SourceSpan) throws {
-    guard method == .asof || method.hasWindow, right.rowCount > 1, let time = keys.last?.right,
-      session.state.isCheckDue(at: span)
-    else { return }
-    let others = try keys.dropLast().map { try right.column($0.right) }
-    guard try SortCheck.findsDisorder(in: try right.column(time), by: others) else { return }
-    try session.warn(
-      .unsorted,
-      at: span, "the right table of `\(method.rawValue)` is not sorted by `\(right.names[time])`, so wrong rows match",
-      hint: "sort it first, with `order by` or `sortBy!`")
   }
 }

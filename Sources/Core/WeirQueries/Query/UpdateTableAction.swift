@@ -64,7 +64,8 @@ final class UpdateTableAction: Action {
       guard let table = value.table else {
         throw ScriptError(.type, "`update` changes a table, got \(ValueDescription.short(value))", at: self.table.span)
       }
-      try update(table, names, frame)
+      // The check of a null bound asks a subquery again.
+      try isCompound ? plans.subqueryResults.inRun { try update(table, names, frame) } : update(table, names, frame)
     } catch { throw placed(error) }
     return .normal
   }
@@ -314,7 +315,9 @@ final class UpdateTableAction: Action {
     }
     var numbered = source
     numbered.append(RowNumberColumn.name, try RowNumberColumn.make(for: source))
-    var columns = try QueryExecution(try plan(numbered, conditions, frame), numbered, frame).run().columns
+    let query = QueryExecution(try plan(numbered, conditions, frame), numbered, frame)
+    try plans.changeGuard?.checkNulls(before: query)
+    var columns = try query.run().columns
     return (columns, try RowNumberColumn.rows(columns.removeLast()))
   }
 

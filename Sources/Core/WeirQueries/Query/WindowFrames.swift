@@ -90,7 +90,8 @@ final class WindowFrames {
     guard distance.isScalar, distance.elementType.isIntegerLike, !distance.isNull else {
       throw KernelError.type("a frame of a range needs an integer or a DURATION")
     }
-    try NanosecondSpan(distance, of: column.type)?.report("a bound of `range`", at: node.span, in: frame.session)
+    try NanosecondSpan(distance, of: column.type)?
+      .report("a bound of `range`", column, at: node.span, in: frame.session)
     let step = try distance.asInt64()
     return Edge(kind: .values, limits: try integers(try TimeSpan.moved(column, by: isSmaller ? -step : step)))
   }

@@ -27,7 +27,7 @@ struct WindowJoinExecution {
     let times: Vector = try join.left.column(last.left)
     let windows = try WindowJoin(
       try join.joinKeys(join.keys.dropLast()), left: times, right: try join.right.column(last.right),
-      window: try range(of: times.type), isPrevailing: join.method == .prevailingWindow)
+      window: try range(of: times), isPrevailing: join.method == .prevailingWindow)
     switch window.aggregates {
     case .items(let items): return try rows(items, windows, frame, scope)
     case .value(let node):
@@ -65,13 +65,15 @@ struct WindowJoinExecution {
     var result = join.left
     result.name = nil
     try query.plan.columns.refuseMinuses(in: items.map(\.expression))
-    for item in try query.expand(try TreeRewriter.countingRows.rewrite(items)) {
+    var counted: [SelectItem] = try TreeRewriter.countingConstants.rewrite(TreeRewriter.countingRows.rewrite(items))
+    for index in counted.indices { counted[index].expression = try counted[index].expression.markingOverflow() }
+    for item in try query.expand(counted) {
       result.append(item.names[0], try values(item, query, arranged, windows))
     }
     return result
   }
 
-  private func range(of times: ElementType) throws -> WindowJoin.Window {
+  private func range(of times: Vector) throws -> WindowJoin.Window {
     let value = try window.range.eval(frame)
     guard let pair = value.pair else {
       throw ScriptError(
@@ -87,8 +89,11 @@ struct WindowJoinExecution {
     guard !from.isNull, !to.isNull, from <= to else {
       throw ScriptError(.value, "the window ends before it begins", at: window.range.span)
     }
-    try NanosecondSpan(value, of: times)?
-      .report("`window` of `\(join.method.rawValue)`", at: window.range.span, in: frame.session)
+    // The planner first runs the join without rows.
+    if !times.isEmpty, let found = NanosecondSpan(value, of: times.type) {
+      let all: Vector = try JoinKeys.stacked(times, join.right.column(join.keys[join.keys.count - 1].right))
+      try found.report("`window` of `\(join.method.rawValue)`", all, at: window.range.span, in: frame.session)
+    }
     return from == 0 && to == 0 ? .sincePrevious : .span(from: .units(from), to: .units(to))
   }
 

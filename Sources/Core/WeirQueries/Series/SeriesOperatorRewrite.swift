@@ -199,7 +199,11 @@ struct SeriesOperatorRewrite {
     let operands = keepingDivision(if: !isLogical && !takesFractions.contains(operation))
     let (first, second) = (try operands.value(left), try operands.value(right))
     let isOwn: Bool = operation == .divide ? !keepsDivision : isLogical && readsRows(written)
-    guard isOwn else { return Expression(.binary(operation, first, second), span: written.span) }
+    guard isOwn else {
+      var kept: Expression = written
+      kept.kind = .binary(operation, first, second)
+      return kept
+    }
     return operators.call(.binary(operation == .orSign ? .or : operation), first, second, for: written)
   }
 

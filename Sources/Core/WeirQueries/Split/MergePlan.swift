@@ -219,7 +219,6 @@ package final class MergePlan {
       // The aggregate of a vector does not depend on the partitions.
       checks += own
       hasConstants = true
-      query.binder.lowerer.reportHabits(in: expression, query.binder.columns)
     }
     aggregations.append(
       Aggregation(key: key, call: value, arguments: arguments, method: method, condition: condition))

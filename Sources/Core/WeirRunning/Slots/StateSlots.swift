@@ -251,7 +251,8 @@ private final class AggregationCollector {
     return arguments.count - 1
   }
 
-  /// Whether it is arithmetic of numbers. Strings may be unreadable, decimals overflow, and warnings may be errors.
+  /// Whether it is arithmetic of numbers. Strings may be unreadable, integers and decimals overflow, and notes may be
+  /// errors.
   private func cannotFail(_ expression: Expression) -> Bool {
     let session: SessionContext = binder.lowerer.session
     guard Shortcut.singleRows.isOn, !session.failsOnWarnings, expression.isArithmetic else { return false }
@@ -260,6 +261,7 @@ private final class AggregationCollector {
         let value = try? session.withFrame({ EmbeddedValue(try $0.evaluate(bound.node, over: cells.base)) })
       else { return true }
       let type: ElementType = value.cell.elementType
+      if part.overflow == .fails, !type.isFloating, !bound.columns.isEmpty { return true }
       return !(type.isNumeric || type == .bool) || type.isDecimal || bound.columns.isEmpty && !value.cell.isScalar
     }
   }

@@ -27,7 +27,8 @@ struct MetricExpander {
   /// - Throws: `ScriptError` for names that mean nothing, and for functions with more than assignments and a `return`.
   func expanded(_ expression: Expression, _ variables: CapturedVariables) throws -> Expression {
     let written = try MetacodeNames(home: home, columns: columns).resolved(expression, variables, keepsOperands: true)
-    return try expanded(written, nil, variables, inside: [])
+    // The operators without a rule are those of the functions' bodies.
+    return try expanded(written, nil, variables, inside: []).markingOverflow(.wraps)
   }
 
   private func expanded(

@@ -75,8 +75,8 @@ extension Lowerer {
     default: break
     }
     checkDates(in: expression, scope, late, recorder)
-    if late?.isScriptQuery != false { checkMistakes(in: expression, scope, nil) }
-    if late != nil { checkSelfComparison(expression, scope) }
+    if late?.isScriptQuery != false, let mistake = checkMistakes(in: expression, scope, nil) { refuse(mistake) }
+    if late != nil, let mistake = selfComparison(expression, scope) { hint(mistake) }
   }
 
   private func observe(
@@ -85,6 +85,9 @@ extension Lowerer {
     guard case .name(let name) = callee.kind else { return }
     let symbol = resolve(name, scope, isCalled: true, recorder)
     refer(name, to: symbol, at: callee.span, scope, late, isCalled: true, recorder)
+    if late?.isScriptQuery == true, let script = symbol?.function as? ScriptFunction {
+      checkReturn(of: script.definition, use: ReturnEvidence.strong, at: callee.span)
+    }
     if let builtin = symbol?.function as? BuiltinFunction { noteTable(namedBy: builtin, arguments, scope, recorder) }
   }
 

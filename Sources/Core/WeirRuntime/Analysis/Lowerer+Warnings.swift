@@ -1,11 +1,11 @@
 import WeirSyntax
 import WeirTables
 
-// Warnings: code that runs without an error and does something else than it seems to.
+// Hints that need the symbols of an analysis.
 extension Lowerer {
   // MARK: Dates and numbers
 
-  /// Warns of a date written as arithmetic, and of a date that is compared with a number.
+  /// Finds a date written as arithmetic, and a date that is compared with a number.
   func checkDates(in expression: Expression, _ scope: Scope, _ late: LateBinding?, _ recorder: SymbolRecorder) {
     func compare(_ left: Expression, _ right: Expression) {
       guard let first = valueKind(of: left, scope, late, recorder),
@@ -13,9 +13,9 @@ extension Lowerer {
       else { return }
       let (date, number) = first == .date ? (left, right) : (right, left)
       let literal = Self.dateLiteral(meantBy: session.text(of: number.span))
-      warn(
+      hint(
         .dateNumber, at: number.span, "`\(session.text(of: date.span))` is a date, and is compared with a number",
-        hint: literal.map { "write `\($0)`" } ?? "dates are written like `2024.01.05`")
+        advice: literal.map { "write `\($0)`" } ?? "dates are written like `2024.01.05`")
     }
     switch expression.kind {
     case .binary(let operation, let left, let right) where operation.level == .comparison: compare(left, right)
@@ -29,9 +29,9 @@ extension Lowerer {
     case .binary(_, _, let day) where day.integerLiteral != nil && expression.span.range.count <= 12:
       let text = String(session.text(of: expression.span).filter { $0 != "(" && $0 != ")" })
       guard let literal = Self.dateLiteral(meantBy: text) else { return }
-      warn(
+      hint(
         .dateNumber, at: expression.span, "`\(text)` is arithmetic and gives a number, not a date",
-        hint: "write `\(literal)`"
+        advice: "write `\(literal)`"
       )
     default: return
     }
@@ -91,8 +91,8 @@ extension Lowerer {
   }
 
   func warnOfCopy(_ name: String, at span: SourceSpan) {
-    warn(
-      .closureCopy, at: span, "this assignment changes only a copy of `\(name)`", hint: Self.captureHint(name))
+    hint(
+      .closureCopy, at: span, "this assignment changes only a copy of `\(name)`", advice: Self.captureHint(name))
   }
 }
 

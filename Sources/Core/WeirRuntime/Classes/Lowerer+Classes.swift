@@ -14,7 +14,7 @@ extension Lowerer {
     guard scope.isTopLevel else {
       return failedAction(.syntax, "a class must be defined outside of functions and blocks", at: span)
     }
-    if module == nil, session.catalog.reserves(name) {
+    if module == nil, !isReceived, session.catalog.reserves(name) {
       return failedAction(.name, "the built-in function `\(name)` cannot be redefined: choose another name", at: definition.name.span)
     }
     let known = errors.count

@@ -50,8 +50,8 @@ package struct ExecutionState {
   package var callSpan = SourceSpan.none
   /// The location of the running SQL statement, or else of the top-level one, for the report of a crash.
   var statementSpan = SourceSpan.none
-  var checks = CheckSchedule()
-  /// The setting `warningsAsErrors`, under which every run is checked.
+  var overflowReview: OverflowReview = .none
+  /// The setting `warningsAsErrors`.
   var failsOnWarnings = false
   /// Whether the caller computes all rows at once when the running step fails.
   var isTrial = false
@@ -89,7 +89,6 @@ package struct ExecutionState {
   func deallocate() {
     base.deallocate()
     secondSegment?.deallocate()
-    checks.deallocate()
   }
 
   /// `size` cells, which the caller initialises.

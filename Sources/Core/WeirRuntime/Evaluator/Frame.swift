@@ -39,7 +39,12 @@ public struct Frame {
     let outer = header.pointee.columns
     header.pointee.columns = columns
     defer { header.pointee.columns = outer }
-    return try node.eval(self, rowCount: rowCount)
+    if state.pointee.overflowReview == .none {
+      do { return try node.eval(self, rowCount: rowCount) } catch {
+        guard error.isIntegerOverflow, !state.pointee.isHelper else { throw error }
+      }
+    }
+    return try reviewing(.rows) { try node.eval(self) }
   }
 
   /// Calls the function `iif`.

@@ -135,9 +135,6 @@ package final class Builtin: @unchecked Sendable {
   package private(set) var namesSchemas: [String] = []
   /// The parameter that takes `x` of `x.f(…)`, where that is not the first one.
   package private(set) var receiver: String?
-  /// Whether a script may define a function of this name although DolphinDB's manual lists it: an earlier release
-  /// allowed that. See `FunctionCatalog.reserves`.
-  package private(set) var givesWay = false
   /// Whether `pivot by` calls the function with the pivoted matrix instead of the source columns.
   package private(set) var takesPivot = false
   /// Whether a tuple of scalars gives a vector, as it does for functions that convert to a type.
@@ -340,12 +337,6 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `receiver`.
   package func receiving(as parameter: String) -> Builtin {
     receiver = parameter
-    return self
-  }
-
-  /// Sets `givesWay`.
-  package var givingWay: Builtin {
-    givesWay = true
     return self
   }
 

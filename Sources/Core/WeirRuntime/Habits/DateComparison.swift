@@ -1,14 +1,13 @@
 import WeirSyntax
 import WeirTables
 
-/// Reports a date or month that is compared with a number: `month(sold) = 2`, `sold > 2024-01-05`.
+/// Refuses a date or month that is compared with a number: `month(sold) = 2`, `sold > 2024-01-05`.
 ///
 /// The language compares the stored count of days or months. Scripts use that on purpose, as in `time > 1700000000000`
-/// or `day > 0`. So a number is reported only when it is no plausible count. A check reads a few elements at most.
+/// or `day > 0`. So a number is refused only when it is no plausible count.
 package enum DateComparison {
   /// The years 1980 to 2399, in days since 1970.
   private static let plausibleDays = 3652.0..<157_054.0
-  private static let sampleCountMax = 16
   package static let timestamps: [ElementType] = [.datetime, .timestamp, .nanotimestamp]
 
   /// Checks the operands of a binary operator.
@@ -23,16 +22,23 @@ package enum DateComparison {
     if !left.isHeap { try check(right, at: rightNode.span, against: left, at: leftNode.span, isEquality, frame) }
   }
 
-  /// Whether one of the first timestamps of a vector lies after midnight.
+  /// Whether a timestamp of a vector lies after midnight.
   package static func hasTimeOfDay(_ times: borrowing Cell) -> Bool {
-    guard times.vector != nil, timestamps.contains(times.elementType) else { return false }
+    guard let vector = times.vector, !vector.storage.isNested, timestamps.contains(vector.type) else { return false }
     let unitsPerDay: Int64 = TemporalConversion.nanosecondsPerDay / times.elementType.nanosecondsPerUnit
-    return hasSample(times) { !$0.isNull && $0.rawInteger % unitsPerDay != 0 }
+    guard vector.storage == .int64 else { return contains(times) { !$0.isNull && $0.rawInteger % unitsPerDay != 0 } }
+    // Dates that are stored as timestamps repeat, which saves most divisions.
+    let counts: UnsafeMutablePointer<Int64> = vector.pointer(Int64.self)
+    return withExtendedLifetime(vector) {
+      (0..<vector.count).contains { row in
+        (row == 0 || counts[row] != counts[row &- 1]) && !counts[row].isNull && counts[row] % unitsPerDay != 0
+      }
+    }
   }
 
   /// Reports timestamps that are tested for equality with dates.
   package static func warnOfMidnight(_ times: String, at span: SourceSpan, in session: SessionContext) throws {
-    try session.reportHabit(.midnightMatch, at: span, midnightText(times), hint: midnightHint(times))
+    try session.warn(.midnightMatch, at: span, midnightText(times), hint: midnightHint(times))
   }
 
   package static func warnOfMidnight(_ times: String, from origin: WarningOrigin) throws {
@@ -51,20 +57,22 @@ package enum DateComparison {
     _ dates: borrowing Cell, at span: SourceSpan, against numbers: borrowing Cell, at numberSpan: SourceSpan,
     _ isEquality: Bool, _ frame: Frame
   ) throws {
-    guard !dates.isChain, !numbers.isChain, !frame.state.pointee.isHelper else { return }
-    if isEquality, numbers.elementType == .date, hasTimeOfDay(dates), frame.state.isCheckDue(at: span) {
+    guard !dates.isChain, !numbers.isChain else { return }
+    if isEquality, numbers.elementType == .date, timestamps.contains(dates.elementType), frame.givesNotes,
+      frame.session.isWanted(.midnightMatch, at: span), hasTimeOfDay(dates)
+    {
       return try warnOfMidnight(frame.session.text(of: span), at: span, in: frame.session)
     }
     let type = dates.elementType
     guard type.isTemporal, !type.isTimeOfDay, !numbers.elementType.isTemporal,
-      hasSample(numbers, where: { isImplausible($0, as: type) }),
+      contains(numbers, where: { isImplausible($0, as: type) }),
       // Examples count their times from 1970, as in `timestamp(1..10)`, and compare them with such counts.
-      !hasSample(dates, where: { !$0.isNull && isNearEpoch($0.rawInteger, type) })
+      contains(dates, where: { !$0.isNull && !isNearEpoch($0.rawInteger, type) })
     else { return }
     let session = frame.session
-    try session.reportHabit(
-      .dateNumber,
-      at: span, message(type, dates: session.text(of: span)), hint: hint(type, number: session.text(of: numberSpan)))
+    try session.refuse(
+      .dateNumber, at: span, message(type, dates: session.text(of: span)),
+      spelling: hint(type, number: session.text(of: numberSpan)) + "; `long(x)` gives the stored count")
   }
 
   private static func message(_ type: ElementType, dates: String) -> String {
@@ -77,11 +85,11 @@ package enum DateComparison {
     return Lowerer.dateLiteral(meantBy: number).map { "write `\($0)`" } ?? "dates are written like `2024.01.05`"
   }
 
-  /// Whether a scalar, or one of the first elements of a list, passes a test.
-  private static func hasSample(_ value: borrowing Cell, where test: (borrowing Cell) -> Bool) -> Bool {
+  /// Whether a scalar, or an element of a list, passes a test.
+  private static func contains(_ value: borrowing Cell, where test: (borrowing Cell) -> Bool) -> Bool {
     guard let elements = value.vector ?? value.pair?.elements else { return test(value) }
-    if let lists = elements as? ArrayVector { return hasSample(.vector(lists.values), where: test) }
-    return (0..<min(elements.count, sampleCountMax)).contains { test(elements.cell(at: $0)) }
+    if let lists = elements as? ArrayVector { return contains(.vector(lists.values), where: test) }
+    return (0..<elements.count).contains { test(elements.cell(at: $0)) }
   }
 
   /// Zero, negative numbers and the largest integers stand for "no limit", and are plausible.
@@ -92,9 +100,9 @@ package enum DateComparison {
     return !plausibleDays.contains(days(count, type))
   }
 
-  /// Whether a stored count lies in the first year that its type counts from.
+  /// Whether a stored count lies in the first ten years that its type counts from.
   private static func isNearEpoch(_ count: Int64, _ type: ElementType) -> Bool {
-    (0...366).contains(type == .month ? Double(count) : days(Double(count), type))
+    (0..<plausibleDays.lowerBound).contains(type == .month ? Double(count) : days(Double(count), type))
   }
 
   /// The days since 1970 of a stored count. Months are counted from the year 0.

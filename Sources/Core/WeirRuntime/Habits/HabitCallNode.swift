@@ -22,7 +22,7 @@ package final class HabitCallNode: Node {
 
   override var isCall: Bool { true }
 
-  /// The function and the arguments; nil when the second one is a column, which may need a notice.
+  /// The function and the arguments; nil when the second one is a column, which may be refused.
   package var parts: (function: Function, arguments: [Node])? {
     second is ColumnNode ? nil : (function, [first, second])
   }
@@ -34,10 +34,10 @@ package final class HabitCallNode: Node {
       let isEquality: Bool = function.declaration.tests == .isMember
       try DateComparison.check(left, at: first.span, against: right, at: second.span, isEquality, frame)
     } else if right.heapKind == .vector {
-      try frame.session.reportHabit(
-        .sqlHabit,
-        at: span, "`concat` takes its second argument as one separator, and gives one string for all rows",
-        hint: "`x + y` joins the strings of each row")
+      try frame.session.refuse(
+        .sqlHabit, at: span,
+        "`concat` takes its second argument as one separator, and gives one string for all rows",
+        spelling: "`x + y` joins the strings of each row")
     }
     do {
       let slab = try frame.state.pointee.push(2)

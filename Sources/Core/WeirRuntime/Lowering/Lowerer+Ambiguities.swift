@@ -8,22 +8,10 @@ extension Lowerer {
   /// - Parameter isRunningCode: for metacode that runs. Its names got their shapes where it was written, but its tables
   ///   are found now.
   package func resolved(_ statement: Statement, _ scope: Scope, isRunningCode: Bool = false) -> Statement {
-    if let offset = statement.formerEnd, !isIndented(offset, in: statement) {
-      warn(
-        .changedMeaning, at: SourceSpan(start: offset, end: offset + 1, file: statement.span.file),
-        "this line continues the query before it, but began a new statement in Weir 0.4",
-        hint: "move the minus to the end of the line before, or end that line with `;`")
-    }
     guard let ambiguity = statement.ambiguity, let choices = corrections(of: ambiguity, scope, isRunningCode) else {
       return statement
     }
     return readAgain(scope) { try ambiguity.statement(choices, $0) } ?? statement
-  }
-
-  /// Whether the line of an offset is indented below the first line of its statement, as a continuation is.
-  private func isIndented(_ offset: UInt32, in statement: Statement) -> Bool {
-    session.sources[statement.span].map { $0.indentation(at: offset) > $0.indentation(at: statement.span.start) }
-      ?? false
   }
 
   /// - Parameter scope: of the function, with its parameters.

@@ -3,8 +3,9 @@ import WeirTables
 
 extension Lowerer {
   func lowerAssignment(_ assignment: Assignment, _ scope: Scope, at span: SourceSpan) -> Action {
-    let value = lower(assignment.value, scope)
+    var value = lower(assignment.value, scope)
     checkReturn(value, use: ReturnEvidence.medium)
+    value = guarded(value, of: assignment, scope)
     note(assignment, scope)
     guard assignment.targets.count == 1 else {
       for target in assignment.targets { checkContainer(target, scope) }
@@ -80,10 +81,7 @@ extension Lowerer {
       return AssignAction(
         place, lowerBinary(operation, FieldNode(field, name: name, span: nameSpan), value, at: span), span: span)
     }
-    let checked = checkedArithmetic(operation).map {
-      CheckedOperandNode($0, variable: lowerName(Name(name), scope, at: nameSpan), operand: value, in: span)
-    }
-    return OperatorNodes.update(operation, place, checked ?? value, span)
+    return OperatorNodes.update(operation, place, value, span)
       ?? failedAction(.unsupported, "`\(operation.rawValue)=` cannot be run yet", at: span)
   }
 

@@ -4,18 +4,28 @@ import WeirTables
 
 extension Lowerer {
   package func lower(_ expression: Expression, _ scope: Scope) -> Node {
-    let span = expression.span
     guard !NestingLimit.isNearStackEnd else {
-      return failed(.depth, "nested too deeply for this thread", at: span, hint: "use variables for the parts")
+      return failed(
+        .depth, "nested too deeply for this thread", at: expression.span, hint: "use variables for the parts")
     }
     loweredCount += 1
-    if loweredCount > Self.unstoppedCountMax, StopFlag.isRaised { return failed(.interrupted, "interrupted", at: span) }
-    if let recorder { observe(expression, scope, nil, recorder) }
-    if recorder == nil {
-      reportHabits(in: expression, scope.columns)
-      checkMistakes(in: expression, scope, scope.columns)
+    if loweredCount > Self.unstoppedCountMax, StopFlag.isRaised {
+      return failed(.interrupted, "interrupted", at: expression.span)
     }
+    if let recorder { observe(expression, scope, nil, recorder) }
+    let mistake: Mistake? = recorder == nil ? checkMistakes(in: expression, scope, scope.columns) : nil
     if isPortable, recorder == nil { refuseOwnForms(in: expression, scope) }
+    let reachCount: Int = openReaches.count
+    let node: Node = lowerByKind(expression, scope)
+    if openReaches.count > reachCount || expression.overflow == .fails {
+      extendReaches(from: reachCount, to: node, of: expression)
+    }
+    return mistake.map { refusing($0, node, scope) } ?? node
+  }
+
+  @inline(__always)
+  private func lowerByKind(_ expression: Expression, _ scope: Scope) -> Node {
+    let span = expression.span
     switch expression.kind {
     case .constant(let constant): return lowerConstant(constant, at: span)
     case .constants(let constants): return lowerConstants(constants, at: span)
@@ -38,15 +48,19 @@ extension Lowerer {
       if operation == .and, let condition = left.outsideRange(to: right) { return lower(condition, scope) }
       guard operation.level == .comparison else {
         let known = errors.count
-        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope))
+        let nodes = (
+          guarded(lowerOperand(left, scope), left, operation, beside: right, scope),
+          guarded(lowerOperand(right, scope), right, operation, beside: left, scope)
+        )
         if operation == .join, left.plainName != nil {
           explain(errorsFrom: known, within: left.span, "`=` gives a variable its value")
         }
-        if operation == .divide, scope.columns == nil, right.isTotal, left.isTotal {
-          let ratio = KernelOperatorNode(.divide, left: nodes.0, right: nodes.1, span: span)
-          ratio.isRatio = true
-          return ratio
+        if expression.overflow == .fails, let kernel = OperatorFunctions.kernel(operation) {
+          checkOperands(of: operation, nodes.0, nodes.1)
+          return CheckedOperatorNode(kernel, left: nodes.0, right: nodes.1, span: span)
         }
+        // The plan of a query may have taken the operator out of its remainder or its function.
+        if scope.columns != nil, expression.mayOverflow { session.expect([.overflow], at: span) }
         return lowerBinary(operation, nodes.0, nodes.1, at: span)
       }
       return besideText(left, right, scope) {
@@ -109,13 +123,6 @@ extension Lowerer {
     case .modulo where session.rules(at: span).roundsScalarRemainders:
       return FormerModuloNode(.modulo, left, right, span: span)
     default: break
-    }
-    var right = right
-    if let kernel = checkedArithmetic(operation) {
-      guard operation == .add, left is LocalNode || left is GlobalNode else {
-        return KernelOperatorNode(kernel, left: left, right: right, span: span)
-      }
-      right = CheckedOperandNode(kernel, variable: left, operand: right, in: span)
     }
     if let kernel = OperatorFunctions.kernel(operation).map(session.configured) {
       // The specialised comparisons never give null.

@@ -12,9 +12,9 @@ extension Lowerer {
         return report(
           ScriptError(.name, "the built-in function `\(name)` cannot be redefined: choose another name", at: span))
       }
-      warn(
+      hint(
         .hiddenBuiltin, at: span, "this function hides the built-in function `\(name)`",
-        hint: "a DolphinDB server rejects it: choose another name")
+        advice: "a DolphinDB server rejects it: choose another name")
     }
     let function = ScriptFunction(
       name: module?.qualified(name) ?? name, parameters: parameters(definition),

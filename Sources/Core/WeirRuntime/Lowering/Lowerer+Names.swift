@@ -61,7 +61,7 @@ extension Lowerer {
     if let columns = scope.columns, let index = columns.index(of: name) {
       return column(index, name, columns, at: span)
     }
-    if scope.columns != nil { reportHiddenColumn(name, scope, at: span) }
+    if scope.columns != nil { refuseHiddenColumn(name, scope, at: span) }
     return variable(name, scope, at: span)
   }
 

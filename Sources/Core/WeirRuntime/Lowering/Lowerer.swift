@@ -61,11 +61,11 @@ package final class Lowerer {
   let isReceived: Bool
   /// See `SessionContext.keptBuiltins`.
   var keptBuiltins: [String] = []
-  /// See `checkBoundValues`.
-  var isCheckingBoundValues: Bool = false
   /// The number of expressions so far. Short code ends within milliseconds, so only long code checks the stop flag.
   var loweredCount = 0
   static let unstoppedCountMax = 20_000
+  /// The lowered expressions with a `CheckedOperatorNode` whose parents are still to come.
+  var openReaches: [(reach: Reach, node: Node)] = []
   /// See `noteTrial`.
   var triedSpan = SourceSpan.none
   /// The innermost statement or query that is being lowered; nil unless `isPortable`.

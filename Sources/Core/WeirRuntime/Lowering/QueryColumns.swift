@@ -9,8 +9,8 @@ package final class QueryColumns {
   package let texts: [Int]
   /// The columns that are known to hold a list in each row.
   package let lists: [Int]
-  /// The columns that are known to hold integers.
-  package var integers: [Int] = []
+  /// The type of each column; empty if they are not known.
+  package var types: [ElementType] = []
   /// The columns that `KeyComparisons` is for.
   package let folderKeys: [Int]
   /// By column: the label with the texts of a key.
@@ -58,4 +58,6 @@ package final class QueryColumns {
   }
 
   package func index(of name: String) -> Int? { finder.index(of: name) }
+
+  package func type(at index: Int?) -> ElementType? { index.flatMap { $0 < types.count ? types[$0] : nil } }
 }

@@ -89,10 +89,8 @@ package final class FunctionCatalog: Sendable {
   }
 
   /// Whether the name is that of a built-in of DolphinDB's manual. No class or function view can have it, and a
-  /// function of a script gets a warning.
-  func reserves(_ name: String) -> Bool {
-    positions[name].map { !declarations[$0].givesWay && !isUnlisted(name) } ?? false
-  }
+  /// function of a script gets a hint.
+  func reserves(_ name: String) -> Bool { positions[name] != nil && !isUnlisted(name) }
 
   /// Whether the documentation has a function of this name.
   func documents(_ name: String) -> Bool { positions[name] != nil || unbuilt.contains(name) }

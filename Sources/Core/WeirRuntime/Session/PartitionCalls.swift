@@ -9,11 +9,13 @@ enum PartitionCalls {
     guard let running = SessionContext.ofTask.value else {
       throw KernelError.unsupported("the partition function `\(function.call)` runs only for a script")
     }
-    let (callee, session) = try lowered(function, beside: running)
+    let (callee, session) = try StoredWork.run { try lowered(function, beside: running) }
     let values = try session.principal.acting {
       // Release 0.5.0 marked its partition functions as 0.4.0 did, and ran both with its own kernels.
       try FormerKernels.ofTask.withValue(FormerKernels.excluded) {
-        try Loss.tolerating { try FunctionCall.apply(callee, session, .vector(column.sharingHeader())) }
+        try Loss.tolerating {
+          try StoredWork.run { try FunctionCall.apply(callee, session, .vector(column.sharingHeader())) }
+        }
       }
     }
     guard let values = values.vector, values.count == column.count else {

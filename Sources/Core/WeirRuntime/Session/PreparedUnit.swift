@@ -23,7 +23,6 @@ package final class PreparedUnit {
   private var hasExactForms = false
   /// Whether a query that is the last statement may show a `SpilledResult`.
   private let maySpill: Bool
-  private let boundValues: BoundValues
   /// False if the last run has had only queries without side effects, or has failed before its first statement.
   package private(set) var mayHaveWritten: Bool = false
 
@@ -54,7 +53,6 @@ package final class PreparedUnit {
     var unit = try read()
     parameters = unit.parameters
     variables = unit.parameters.variableNames
-    boundValues = BoundValues(variables)
     if let plainText = unit.parameters.plainText {
       source = session.addSource(plainText, name: name)
       unit = try read()
@@ -172,12 +170,6 @@ package final class PreparedUnit {
       let replacements = keys.replacements { first, second in
         Self.areEqual(values[first], values[second])
           && (!hasExactForms || Self.areEqual(values[count + first], values[count + second]))
-      }
-      let outerValues: BoundValues? = exchange(&session.boundValues, with: count > 0 ? boundValues : nil)
-      let outerCells: UnsafeMutablePointer<Cell>? = exchange(&boundValues.cells, with: values)
-      defer {
-        session.boundValues = outerValues
-        boundValues.cells = outerCells
       }
       for part in parts.indices {
         do {

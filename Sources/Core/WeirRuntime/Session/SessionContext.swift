@@ -106,8 +106,12 @@ package final class SessionContext: TableReader {
   let lossReceiver: LossReceiver
   /// The outermost running text: a script, an entry at the prompt, or a request.
   var entry: SourceText?
-  /// The parameters of the innermost running `PreparedUnit`.
-  var boundValues: BoundValues?
+  /// Whether the session gives hints about the texts that it runs, as the prompt does.
+  package var showsHints: Bool = false
+  /// See `tolerateWarnings`.
+  var isTolerant: Bool = false
+  /// See `OverflowReview.condition`.
+  var undecidedRows: [Bool] = []
   /// Whether the host program removes the home, although it has named it.
   package var hasTemporaryHome: Bool = false
   /// Whether `create table t (…)` stores its table. See `storeTables`.
@@ -164,18 +168,12 @@ package final class SessionContext: TableReader {
     MemoryWatch.begin()
     state = .allocate(capacity: 1)
     lossReceiver = LossReceiver { [state] in
-      state.isLossDue()
-    } receive: { [state] in
       try state.pointee.session.takeUnretainedValue().report($0, at: state.pointee.callSpan)
     }
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
     lossReceiver.showsValues = { [state] in state.pointee.session.takeUnretainedValue().showsValuesInWarnings }
     state.pointee.propagatesNulls = !site.settings.configuration.isNullLowest
     state.pointee.failsOnWarnings = site.settings.configuration.failsOnWarnings
-    // Typed instructions do not check for overflow.
-    if failsOnWarnings, !site.settings.configuration.disabledWarnings.contains(.overflow) {
-      state.pointee.typedLoopThreshold = .max
-    }
     state.pointee.blockRows = site.settings.configuration.blockRows
   }
 

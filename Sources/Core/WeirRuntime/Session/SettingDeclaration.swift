@@ -51,9 +51,9 @@ package struct SettingDeclaration: Sendable {
       "With `false`, `<`, `>`, `between` and `max` return null if an operand is null."),
     Self("enableNullSafeJoin", "false", "Whether null keys match each other in joins."),
     Self("portable", "false", "Whether to [reject what the vendors' servers reject](portable.md)."),
-    Self("warningsAsErrors", "false", "Whether the [warnings](warnings.md) marked as fatal are errors."),
-    Self("allWarningsAsErrors", "false", "Whether all warnings are errors, including newer ones."),
-    Self("disabledWarnings", "", "The names of the [warnings](warnings.md) to silence, separated by commas."),
+    Self("warningsAsErrors", "false", "Whether hints, and [notes](warnings.md) about changed values, are errors."),
+    Self("allWarningsAsErrors", "false", "Whether all notes and hints are errors."),
+    Self("disabledWarnings", "", "The names of the [notes and hints](warnings.md) to silence, separated by commas."),
     Self("enableQueryPlanner", "true", "With `false`, joins and subqueries run as they are written."),
     Self(
       "executionMode", "normal",

@@ -196,10 +196,10 @@ package struct Configuration: Sendable {
       case "warningsAsErrors": failsOnWarnings = try flag() || failsOnAllWarnings
       case "allWarningsAsErrors": failsOnWarnings = try flag() || failsOnWarnings
       case "disabledWarnings":
-        disabledWarnings = try value.split(separator: ",").map(Configuration.trimmed).map { word in
-          if let warning = Warning(rawValue: String(word)) { return warning }
-          let names = Warning.allCases.map(\.rawValue).joined(separator: ", ")
-          throw KernelError.value(place + "there is no warning `\(word)`; disabledWarnings lists some of \(names)")
+        let names: [String] = value.split(separator: ",").map { String(Configuration.trimmed($0)) }
+        disabledWarnings = names.compactMap(Warning.init)
+        for name in names where Warning(rawValue: name) == nil {
+          warnings.append("\(place)there is no warning `\(name)`, so disabledWarnings ignores it")
         }
       case "enableNullSafeJoin": nullsJoin = try flag()
       case "strictTradingCalendars": hasStrictCalendars = try flag()

@@ -50,8 +50,7 @@ package final class UnitCache {
   /// Calls `body` with the unit of a text.
   /// - Throws: what `body` throws, and the syntax errors of the text.
   package func withUnit(for text: String, in session: SessionContext, _ body: (PreparedUnit) throws -> Void) throws {
-    // Some checks look at the values of parameters, and only when the nodes are made.
-    guard Shortcut.cachedPlans.isOn, text.utf8.count <= Self.textBytesMax, !session.fails(on: .parameterHabit) else {
+    guard Shortcut.cachedPlans.isOn, text.utf8.count <= Self.textBytesMax else {
       return try body(try PreparedUnit(text, name: "script", in: session))
     }
     let unit: PreparedUnit = try unit(for: text, in: session)

@@ -15,10 +15,8 @@ extension Call {
     } else {
       try count.add(self[0])
     }
-    if !count.isEmpty, count.hasRefusal || isLossDue() { try report(count, in: nil) }
+    if !count.isEmpty { try report(count, in: nil) }
   }
-
-  private func isLossDue() -> Bool { state.pointee.isTrial || state.isLossDue() }
 
   /// Reports a scalar in the second argument that changes when it replaces the nulls of the first.
   package func checkFill() throws {
@@ -27,7 +25,7 @@ extension Call {
     else { return }
     var count: LossCount = LossCount(to: values.type, scale: 0, isCast: false)
     try count.add(self[1])
-    if !count.isEmpty, values.hasNull, count.hasRefusal || isLossDue() { try report(count, in: "vector") }
+    if !count.isEmpty, values.hasNull { try report(count, in: "vector") }
   }
 
   private func report(_ count: LossCount, in place: String?) throws {

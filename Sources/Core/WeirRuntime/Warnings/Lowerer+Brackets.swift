@@ -10,17 +10,17 @@ extension Lowerer {
       guard case .constant(.number(let literal)) = bound.kind, literal.isNegative, Int(literal.text) ?? 0 > 0 else {
         continue
       }
-      return warn(
+      return hint(
         .negativeSlice, at: index.span, "a negative bound does not count from the end, so the slice gets nulls",
-        hint: "write `size(x) - \(literal.text)` for it, or use `head`, `tail` or `drop`")
+        advice: "write `size(x) - \(literal.text)` for it, or use `head`, `tail` or `drop`")
     }
   }
 
-  /// Reports `head(select * from t order by qty, 2)`, whose number is a key or a condition of the query.
-  func checkComma(in expression: Expression) {
+  /// Finds `head(select * from t order by qty, 2)`, whose number is a key or a condition of the query.
+  func numberAfterQuery(in expression: Expression) -> Mistake? {
     guard case .call(let callee, let arguments) = expression.kind,
       case .select(let query)? = arguments.last?.value?.kind
-    else { return }
+    else { return nil }
     let grouping: [Expression]? = query.grouping.last?.keys.map(\.expression)
     let keys: [Expression] = query.order.isEmpty ? grouping ?? query.conditions : query.order.map(\.expression)
     // A query whose other keys are positions too means one.
@@ -28,9 +28,9 @@ extension Lowerer {
       let called = callee.plainName.flatMap({ function(named: $0) }), arguments.count < called.parameters.most ?? .max,
       let bytes = session.sources[expression.span]?.bytes, last.span.end <= expression.span.end,
       bytes.prefix(Int(expression.span.end)).dropFirst(Int(last.span.end)).count(where: { $0 > 32 }) == 1
-    else { return }
-    warn(
+    else { return nil }
+    return Mistake(
       .queryComma, at: last.span, "this number belongs to the query, and is no argument of `\(called.name)`",
-      hint: ScriptError.commaHint)
+      spelling: ScriptError.commaHint)
   }
 }

@@ -6,8 +6,6 @@ struct AssignedValue {
   let span: SourceSpan
   /// Whether it is a literal such as `24h`, or a multiple of one.
   let isHours: Bool
-  /// Whether it is written as numbers.
-  let isNumeric: Bool
 }
 
 // Code that shows that a null, a rounding or an overflow is meant. Its operands get no warning.
@@ -15,13 +13,14 @@ extension Lowerer {
   private static let ofNulls: [Warning] = [.lostValue, .missingKey, .indexRange]
 
   func noteIntent(of expression: Expression, _ scope: Scope) {
+    // Hash functions and generators of random numbers wrap around.
+    if expression.takesWrappedValues {
+      expression.forEachOperand { if $0.mayOverflow { session.expect([.overflow], at: $0.span) } }
+    }
     switch expression.kind {
     case .isNull(let operand, _): expectNull(operand, scope)
     case .binary(.equal, let left, let right), .binary(.notEqual, let left, let right):
       if case .constant(.null) = right.kind { expectNull(left, scope) }
-    case .binary(.modulo, let left, _), .binary(.bitAnd, let left, _), .binary(.bitXor, let left, _):
-      // Hash functions and generators of random numbers wrap around.
-      left.forEachOperand { if case .binary = $0.kind { session.expect([.overflow], at: $0.span) } }
     case .caseWhen(let cases):
       for branch in cases.branches { session.expectLosses(inBranch: branch.value) }
       session.expectLosses(inBranch: cases.otherwise)
@@ -55,13 +54,8 @@ extension Lowerer {
   }
 
   func note(_ assignment: Assignment, _ scope: Scope) {
-    if let operation = assignment.operation, let target = assignment.targets.first {
-      return checkHours(in: Expression(.binary(operation, target, assignment.value)), scope, nil)
-    }
-    guard let name = assignment.targets.first?.plainName else { return }
-    let value: Expression = assignment.value
-    scope.assignedValues[name] = AssignedValue(
-      span: value.span, isHours: isHours(value, scope), isNumeric: isNumeric(value, scope, nil))
+    guard assignment.operation == nil, let name = assignment.targets.first?.plainName else { return }
+    scope.assignedValues[name] = AssignedValue(span: assignment.value.span, isHours: isHours(assignment.value, scope))
   }
 }
 
@@ -72,7 +66,7 @@ extension SessionContext {
       switch part.kind {
       case .call, .methodCall, .cast, .index, .binary(.cast, _, _):
         expect([.lostValue, .cutString, .indexRange], at: part.span)
-      default: return
+      default: if part.mayOverflow { expect([.overflow], at: part.span) }
       }
     }
   }

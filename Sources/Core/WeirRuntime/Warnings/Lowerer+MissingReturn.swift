@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// How much suggests that `return` was forgotten, at the end of a function or at a use of its result. Procedures are
-/// also assigned and passed to `each`, so a warning needs a sum of at least 2.
+/// also assigned and passed to `each`, so a hint needs a sum of at least 2.
 enum ReturnEvidence {
   /// The function ends with a statement that has an effect; or it is a closure, or is passed on.
   static var weak: Int { 0 }
@@ -38,23 +38,23 @@ extension Lowerer {
     checkReturn(of: function.definition, use: ReturnEvidence.weak, at: node.span)
   }
 
-  /// Warns when a node calls a function that seems to lack its `return`.
+  /// Gives a hint when a node calls a function that seems to lack its `return`.
   func checkReturn(_ node: Node?, use: Int) {
     if let call = node as? ScriptCallNode { checkReturn(of: call.function.definition, use: use, at: call.span) }
   }
 
   func checkReturn(of function: FunctionDefinition, use: Int, at span: SourceSpan) {
-    guard recorder == nil, !isProbing, span != .none, case .block(let body) = function.body,
+    guard givesHints, !isProbing, span != .none, case .block(let body) = function.body,
       let end = ending(of: body, function), end.evidence + use >= ReturnEvidence.strong,
       let source = session.sources[end.span], !session.silences(.missingReturn, at: span),
       session.failsOnWarnings || session.givenWarnings.settle(.init(warning: .missingReturn, span: end.span))
     else { return }
     let line = source.position(of: end.span.start).line
     let subject = function.name.map { "`\($0.text)`" } ?? "this function"
-    warn(
+    hint(
       .missingReturn,
       at: span, "\(subject) ends without `return`, so its result is null",
-      hint: "add `return` at " + (end.span.file == span.file ? "line \(line)" : "\(source.name):\(line)"))
+      advice: "add `return` at " + (end.span.file == span.file ? "line \(line)" : "\(source.name):\(line)"))
   }
 
   /// The most suspicious statement with which a block can end; nil when each ending seems to be meant.

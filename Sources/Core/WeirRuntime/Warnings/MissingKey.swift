@@ -24,8 +24,9 @@ enum MissingKey {
     _ frame: Frame
   ) throws {
     let isNeeded = isOperand && (isConstant || frame.columns != nil)
-    guard isConstant || isNeeded, frame.state.isCheckDue(at: span), let name = key.stringValue,
-      let dictionary = container.dictionary, dictionary.keyType.isLiteral, try !dictionary.contains(key)
+    guard isConstant || isNeeded, frame.givesNotes, let name = key.stringValue,
+      let dictionary = container.dictionary, dictionary.keyType.isLiteral, try !dictionary.contains(key),
+      frame.session.isWanted(GivenWarnings.Key(warning: .missingKey, span: span))
     else { return }
     let keys = dictionary.count <= keysMax ? try dictionary.keys.literals() ?? [] : []
     let meant = keys.first { Misspelling.isLikely(name, of: $0) }

@@ -15,14 +15,26 @@ extension SessionContext {
 
   package var failsOnWarnings: Bool { state.pointee.failsOnWarnings }
 
-  /// Whether the settings turn a warning into an error.
+  /// Whether the settings turn a note into an error.
   package func fails(on warning: Warning) -> Bool {
-    failsOnWarnings && (warning.isOriginal || site.settings.configuration.failsOnAllWarnings)
+    failsOnWarnings && (warning.changesValue || site.settings.configuration.failsOnAllWarnings)
   }
 
-  /// Exempts a new session from `warningsAsErrors`. It works on rows that are already stored, so an error would only
-  /// lose their results.
-  package func tolerateWarnings() { state.pointee.failsOnWarnings = false }
+  /// Exempts a new session from `warningsAsErrors` and from `refuse`. It works on rows that are already stored, so an
+  /// error would only lose their results.
+  package func tolerateWarnings() {
+    state.pointee.failsOnWarnings = false
+    isTolerant = true
+  }
+
+  /// Throws the error for a mistake. `StoredWork` gets a note instead.
+  /// - Parameter spelling: tells how to say the thing on purpose.
+  package func refuse(_ mistake: Warning, at span: SourceSpan, _ text: String, spelling: String) throws {
+    guard isTolerant || StoredWork.isUnderWay else {
+      throw ScriptError(KernelError(refusing: mistake, text, spelling: spelling), at: span)
+    }
+    try give(GivenWarnings.Key(warning: mistake, span: span), text, hint: spelling, isFatal: false)
+  }
 
   /// Runs a trial in which a warning is an error, so that only the real run reports it.
   package func failingOnWarnings(_ body: () throws -> Void) rethrows {
@@ -40,25 +52,21 @@ extension SessionContext {
     return identity.name == identity.user && Principal.current === principal && NoticeChannel.current === notices
   }
 
-  /// Gives a warning once for each source location and subject.
-  /// - Parameter span: `.none` for a call by a client or a subscription. Such a warning is left out when the same text
-  ///   was given before, with or without a location.
-  /// - Throws: `.value` when warnings are errors.
+  /// Gives a note once for each source location and subject.
+  /// - Parameter span: `.none` for a call by a client or a subscription. Such a note is left out when the same text was
+  ///   given before, with or without a location.
+  /// - Throws: `.value` when the settings make the note an error.
   package func warn(_ warning: Warning, at span: SourceSpan, _ text: String, hint: String, subject: String = "") throws
   {
     let key: GivenWarnings.Key = GivenWarnings.Key(warning: warning, span: span, subject: subject)
-    guard isWanted(key) else { return }
-    if fails(on: warning) { throw warning.error(text, at: span, hint: hint) }
-    givenWarnings.settle(key)
-    show(text, hint: hint, names: warning.rawValue, at: span, identity: text)
+    try give(key, text, hint: hint, isFatal: fails(on: warning))
   }
 
-  /// Gives a warning about the way in which code is written. Trees that were built without a text get none.
-  package func reportHabit(
-    _ warning: Warning, at span: SourceSpan, _ text: @autoclosure () -> String, hint: @autoclosure () -> String
-  ) throws {
-    guard span != .none, !givenWarnings.has(GivenWarnings.Key(warning: warning, span: span)) else { return }
-    try warn(warning, at: span, text(), hint: hint())
+  fileprivate func give(_ key: GivenWarnings.Key, _ text: String, hint: String, isFatal: Bool) throws {
+    guard isWanted(key) else { return }
+    if isFatal { throw key.warning.error(text, at: key.span, hint: hint) }
+    givenWarnings.settle(key)
+    show(text, hint: hint, names: key.warning.rawValue, at: key.span, identity: text)
   }
 
   /// Adds a loss to those of the running statement. The threads that help with a query may call it.
@@ -73,7 +81,7 @@ extension SessionContext {
 
   func wants(_ loss: Loss, at span: SourceSpan) -> Bool {
     let key: GivenWarnings.Key = GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target)
-    return loss.count > 0 && !TrialRun.isUnderWay && isWanted(key) && !cutsClockReading(loss, at: span)
+    return loss.count > 0 && !TrialRun.isUnderWay && isWanted(key)
   }
 
   /// Runs an `update` or `delete`. With accounts, its warnings quote data only for the user `admin`.
@@ -165,21 +173,22 @@ extension SourceLibrary {
 }
 
 extension Lowerer {
-  /// Gives a warning about the text. When warnings are errors, the unit does not run.
-  package func warn(_ warning: Warning, at span: SourceSpan, _ text: String, hint: String) {
-    if isCheckingBoundValues, warning != .parameterHabit {
-      if session.isWanted(.init(warning: warning, span: span)) { warn(.parameterHabit, at: span, text, hint: hint) }
-      return
-    }
+  /// Whether the text is searched for hints: by `--check`, editors and the prompt, and where they are errors.
+  var givesHints: Bool { recorder != nil || !isReceived && (session.showsHints || session.failsOnWarnings) }
+
+  /// Gives a hint about the text. When the settings make it an error, the unit does not run.
+  package func hint(_ kind: Warning, at span: SourceSpan, _ text: String, advice: String) {
+    guard givesHints, !isProbing || recorder != nil, session.isWanted(kind, at: span) else { return }
+    let isFatal: Bool = session.failsOnWarnings && (kind != .hiddenBuiltin || session.fails(on: kind))
     if let recorder {
-      guard session.isWanted(.init(warning: warning, span: span)) else { return }
       return recorder.warn(
-        warning == .closureCopy ? .immutable : .type, text, at: span, hint: "\(hint) [\(warning.rawValue)]",
-        cause: session.fails(on: warning) ? .warning : nil)
+        kind == .closureCopy ? .immutable : .type, text, at: span, hint: "\(advice) [\(kind.rawValue)]",
+        cause: isFatal ? .warning : nil)
     }
-    // Stored code has to load under any setting.
-    guard !isReceived || !session.fails(on: warning) else { return }
-    do { try session.reportHabit(warning, at: span, text, hint: hint) } catch { report(ScriptError(error, at: span)) }
+    guard isFatal ? !StoredWork.isUnderWay : session.showsHints else { return }
+    do { try session.give(.init(warning: kind, span: span), text, hint: advice, isFatal: isFatal) } catch {
+      report(ScriptError(error, at: span))
+    }
   }
 }
 
@@ -192,6 +201,11 @@ extension Call {
   /// - Throws: `.value` when warnings are errors.
   package func warn(_ warning: Warning, _ text: String, hint: String, subject: String = "") throws {
     try session.warn(warning, at: span, text, hint: hint, subject: subject)
+  }
+
+  /// Throws the error for a mistake in this call; see `SessionContext.refuse`.
+  package func refuse(_ mistake: Warning, _ text: String, spelling: String) throws {
+    try session.refuse(mistake, at: span, text, spelling: spelling)
   }
 
   /// Adds a loss of this call to those of the running statement.

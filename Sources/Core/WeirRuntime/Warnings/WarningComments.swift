@@ -3,7 +3,7 @@ import WeirTables
 
 /// The comments of a text that silence warnings.
 ///
-///     // weir: ignore-file sql-habit
+///     // weir: ignore-file integer-division
 ///     // weir: ignore lost-fraction, lost-value
 ///     update t set n = n * 0.5
 ///     x = int(s)  // weir: ignore cut-string
@@ -23,10 +23,14 @@ struct WarningComments {
       let words: [Substring] = String(decoding: bytes[(offset + mark.count)..<end], as: UTF8.self)
         .split { !$0.isLetter && $0 != "-" }
       let isForFile: Bool = words.first == "-file"
-      // Any word that is no name begins an explanation.
-      let names: [Substring] = Array(words.dropFirst(isForFile ? 1 : 0).prefix { Warning(rawValue: String($0)) != nil })
+      let names: [Substring] = Array(words.dropFirst(isForFile ? 1 : 0).prefix(while: Self.isName))
       entries.append((names, isForFile ? bytes.indices : start..<(before.count == 2 ? lineEnd(end + 1) : end)))
     }
+  }
+
+  /// An unknown word with a hyphen counts as a name. Any other word begins an explanation.
+  private static func isName(_ word: Substring) -> Bool {
+    Warning(rawValue: String(word)) != nil || word.first != "-" && word.contains("-")
   }
 
   func silences(_ warning: Warning, at span: SourceSpan) -> Bool {

@@ -1,4 +1,3 @@
-import Synchronization
 import WeirHost
 import WeirSyntax
 import WeirTables
@@ -13,7 +12,6 @@ package final class WarningOrigin: Sendable {
   package let isFatal: Bool
   private let notices: SiteNotices
   private let channel: NoticeChannel
-  private let runCount = Atomic(0)
   private let fatal: [Warning]
 
   package convenience init(_ call: borrowing Call) { self.init(call.session, at: call.span) }
@@ -25,11 +23,6 @@ package final class WarningOrigin: Sendable {
     fatal = Warning.allCases.filter(session.fails)
     notices = session.site.notices
     channel = session.notices
-  }
-
-  /// Counts a run, and tells whether to check it; see `CheckSchedule`.
-  package func isCheckDue() -> Bool {
-    isFatal || CheckSchedule.includes(runCount.wrappingAdd(1, ordering: .relaxed).newValue)
   }
 
   /// Gives each text once.

@@ -15,7 +15,7 @@ extension Parser {
   /// Inside a query a line may begin with an operator, unless the line has the form of a statement.
   private func continuesOverNewline(_ token: Token) -> Bool {
     guard mode.isQuery else { return false }
-    if continuesInAllReleases(token) { return true }
+    if continuesTimeSeries(token) || token.kind == .subtract && mode.bareAliases && isBeforeSource() { return true }
     switch token.kind {
     case .identifier: return isOperatorWord() || isNamedOperator()
     case .subtract: return peek(1).hasBlankBefore && !options.legacy.endsQueryBeforeLeadingMinus
@@ -25,26 +25,6 @@ extension Parser {
     case .assign, .colon: return true
     default: return BinaryOperator(token.kind) != nil
     }
-  }
-
-  private func continuesInAllReleases(_ token: Token) -> Bool {
-    continuesTimeSeries(token) || token.kind == .subtract && mode.bareAliases && isBeforeSource()
-  }
-
-  /// Records the operator that begins this line, if it is a minus before which a query used to end.
-  mutating func noteLeadingMinus() {
-    if isAt(.subtract), mode.newlinesEnd, !continuesInAllReleases(current) { leadingMinus = index }
-  }
-
-  /// The `Statement.formerEnd` of the statement that ends here. With a later clause, it had no former reading. With a
-  /// comparison, the line is the rest of a condition, and had no use as a statement.
-  mutating func takeFormerEnd() -> UInt32? {
-    guard let minus = leadingMinus.take(), minus < index else { return nil }
-    let hasClause = tokens[minus..<index].contains { Self.clauseWords.contains($0.keyword) || $0.keyword == .by }
-    let compares: Bool = tokens[minus..<index].contains {
-      $0.kind == .assign || BinaryOperator($0.kind)?.level == .comparison || $0.keyword == .between || $0.keyword == .in
-    }
-    return hasClause || compares ? nil : tokens[minus].start
   }
 
   /// The functions that conditions use between two operands.

@@ -75,7 +75,6 @@ extension Parser {
     while let infix = infixHere(after: left), level(of: infix) >= minimum {
       length += 1
       try checkChain(length)
-      if current.hasNewlineBefore { noteLeadingMinus() }
       left = try parseInfix(infix, after: left)
     }
     return left

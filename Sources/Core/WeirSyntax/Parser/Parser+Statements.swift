@@ -14,7 +14,6 @@ extension Parser {
     statement.ambiguity = endAmbiguity(mark)
     if options.takesParameters { try checkParameters(of: statement, from: first) }
     statement.legacy = options.legacy.ofStatement
-    statement.formerEnd = takeFormerEnd()
     statement.isVertical = isAt(.semicolon) && current.end - current.start > 1
     if isAt(.endOfText), openEnd == nil, awaitsSemicolon(statement) { noteOpenEnd(.clause) }
     return statement

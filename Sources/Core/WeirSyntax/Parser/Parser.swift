@@ -19,8 +19,6 @@ struct Parser {
   var names = NameShapes()
   /// What the next line may bring for the last statement; nil where it has all that it needs.
   private(set) var openEnd: OpenEnd?
-  /// The index of the last minus that began a line and continued a query; see `Statement.formerEnd`.
-  var leadingMinus: Int?
   /// The errors after which parsing has gone on.
   var recovered: [SyntaxError] = []
   /// With `recoversInBlocks`: how many more `{` than `}` the text has, less those that are reported.

@@ -6,6 +6,11 @@
 package struct Expression: Sendable {
   package var kind: Kind
   package var span: SourceSpan
+  /// The rule of a `+`, `-` or `*` in a query or a metric. It stays with the operator when a plan moves that.
+  package var overflow: OverflowRule?
+
+  /// The result of an integer operator that overflows.
+  package enum OverflowRule: Sendable { case fails, wraps }
 
   package init(_ kind: Kind, span: SourceSpan = .none) {
     self.kind = kind

@@ -6,8 +6,6 @@ package struct Statement: Sendable {
   package var legacy = LegacyRules.current
   /// Whether it ends with `\G`, which shows each row as lines of names and values.
   package var isVertical = false
-  /// The offset of a minus that begins a line, before which release 0.4.0 ended the statement.
-  package var formerEnd: UInt32?
   /// Nil if the statement has one reading. A statement that is made from the parts of another one has none.
   package var ambiguity: Ambiguity?
 

@@ -78,9 +78,12 @@ extension ElementChain {
     switch step {
     case .values(let operand):
       return operand.isScalar ? operand : FlatOperand(try rows.of(operand.vector), isScalar: false)
-    case .operation(let operation, let left, let right):
+    case .operation(let operation, let left, let right, let onOverflow):
       let (leftBlock, rightBlock) = (try left.block(rows), try right.block(rows))
-      return FlatOperand(try NumericOperators.apply(operation, leftBlock, rightBlock), isScalar: count == nil)
+      let overflows: Int = IntegerOverflow.count
+      let result: Vector = try NumericOperators.apply(operation, leftBlock, rightBlock)
+      if IntegerOverflow.count != overflows { try onOverflow?(type) }
+      return FlatOperand(result, isScalar: count == nil)
     case .function(let function, let argument):
       let values = try Numbers.doubles(argument.block(rows).vector)
       let result = try FixedVector(.double, count: values.count)

@@ -10,7 +10,7 @@ package final class ElementChain: @unchecked Sendable {
   indirect enum Step {
     /// A vector, or a scalar that is repeated for every row.
     case values(FlatOperand)
-    case operation(BinaryOperation, ElementChain, ElementChain)
+    case operation(BinaryOperation, ElementChain, ElementChain, onOverflow: OverflowHandler? = nil)
     case function(ElementFunction, ElementChain)
     /// An elementwise function of several arguments, which is called for each block.
     case call(BlockFunction, [ElementChain])
@@ -19,6 +19,8 @@ package final class ElementChain: @unchecked Sendable {
   }
 
   package typealias BlockFunction = (_ arguments: UnsafeMutablePointer<Cell>, _ count: Int) throws -> Cell
+  /// Runs on the thread of a block in which an integer has overflowed.
+  package typealias OverflowHandler = (ElementType) throws -> Void
 
   let step: Step
   package let type: ElementType
@@ -61,6 +63,12 @@ extension ElementChain {
       return nil
     }
     return make(operation, leftChain, rightChain)
+  }
+
+  /// The same chain, whose last operator calls `handler`.
+  package func onOverflow(_ handler: @escaping OverflowHandler) -> ElementChain {
+    guard case .operation(let operation, let left, let right, _) = step else { return self }
+    return ElementChain(.operation(operation, left, right, onOverflow: handler), type, count: count, shape)
   }
 
   /// The result type of `left operation right`; nil when chains do not support it.

@@ -1,7 +1,7 @@
 /// The as-of join `aj`: matches each left row with the last right row of the same key that is not later.
 package enum AsofJoin {
   /// - Parameters:
-  ///   - moments: the last key column of both tables; the right one ascends within each key.
+  ///   - moments: the last key column of both tables. Of equal right ones, the last row matches.
   /// - Returns: one right row per left row, -1 where there is none.
   /// - Throws: `.type` when the moments cannot be compared.
   package static func rows(_ keys: JoinKeys, left: Vector, right: Vector) throws -> [Int] {
@@ -40,8 +40,8 @@ package enum AsofJoin {
     if isAscending(moments, keys.leftCount), isAscending(later, keys.rightCount) {
       return try merged(keys, moments, later)
     }
-    let buckets = try KeyBuckets(keys.right, count: keys.rightCount, keyCount: keys.keyCount)
-    let arranged: [Moment] = buckets.rows.map { later[$0] }
+    var buckets = try KeyBuckets(keys.right, count: keys.rightCount, keyCount: keys.keyCount)
+    let arranged: [Moment] = try buckets.sort(by: later)
     return try .build(keys.leftCount) { target in
       try arranged.withUnsafeBufferPointer { arranged in
         var cursors = MomentCursors(arranged, buckets.offsets)

@@ -135,7 +135,7 @@ package struct JoinKeys {
     return (try left.cast(to: type, scale: scale), try right.cast(to: type, scale: scale))
   }
 
-  private static func commonType(_ left: Vector, _ right: Vector) throws -> (type: ElementType, scale: Int) {
+  static func commonType(_ left: Vector, _ right: Vector) throws -> (type: ElementType, scale: Int) {
     guard left.storage != .array, right.storage != .array else {
       throw KernelError.type("a column of array vectors cannot be a key of a join")
     }
@@ -162,7 +162,7 @@ package struct JoinKeys {
 /// The rows of one side of a join by their key: a counting sort that keeps the order of the rows within a key.
 struct KeyBuckets {
   /// The rows, key after key.
-  let rows: [Int]
+  private(set) var rows: [Int]
   /// Where each key's rows begin; one more than there are keys.
   let offsets: [Int]
 
@@ -186,6 +186,20 @@ struct KeyBuckets {
       }
     }
     self.offsets = offsets
+  }
+
+  /// Sorts the rows of each key stably.
+  /// - Returns: the times in the order of `rows`.
+  mutating func sort<Time: Comparable>(by times: UnsafeMutablePointer<Time>) throws -> [Time] {
+    var arranged: [Time] = rows.map { times[$0] }
+    for key in 0..<offsets.count - 1 {
+      let places: Range<Int> = offsets[key]..<offsets[key + 1]
+      guard places.dropFirst().contains(where: { arranged[$0] < arranged[$0 &- 1] }) else { continue }
+      try Interruption.check()
+      rows.replaceSubrange(places, with: Array(rows[places]).sorted { (times[$0], $0) < (times[$1], $1) })
+      for place in places { arranged[place] = times[rows[place]] }
+    }
+    return arranged
   }
 }
 

@@ -1,7 +1,7 @@
 /// The window join `wj`: for each left row, the right rows of the same key whose times lie in a window around the left
 /// row's time.
 package struct WindowJoin {
-  /// Right rows, sorted by key.
+  /// Right rows, sorted by key and time.
   package let rows: [Int]
   /// For each left row the start of its window in `rows`; `ends` has the end.
   package private(set) var starts: [Int] = []
@@ -31,7 +31,7 @@ package struct WindowJoin {
 
   /// - Parameters:
   ///   - left: the last key column: integers or temporal values.
-  ///   - right: likewise; ascending within each key.
+  ///   - right: likewise.
   ///   - isPrevailing: a window begins with the last row that is not later than its start.
   /// - Throws: `.type` for other column types, `.value` for a duration that the type does not support.
   package init(_ keys: JoinKeys, left: Vector, right: Vector, window: Window, isPrevailing: Bool) throws {
@@ -42,10 +42,9 @@ package struct WindowJoin {
     let moments = try JoinKeys.stacked(left, right)
     let leftMoments = moments.slice(0, left.count)
     let later = try moments.slice(left.count, right.count).longs()
-    let buckets = try KeyBuckets(keys.right, count: keys.rightCount, keyCount: keys.keyCount)
+    var buckets = try KeyBuckets(keys.right, count: keys.rightCount, keyCount: keys.keyCount)
+    let arranged = try withExtendedLifetime(later) { try buckets.sort(by: later.pointer(Int64.self)) }
     rows = buckets.rows
-    let source = later.pointer(Int64.self)
-    let arranged = buckets.rows.map { source[$0] }
     try arranged.withUnsafeBufferPointer { arranged in
       switch window {
       case .sincePrevious: findSincePrevious(keys, buckets, arranged, try leftMoments.longs())

@@ -12,6 +12,12 @@ package enum InOperator {
   /// - Throws: `.type` when the types cannot be compared, `.shape` for a table of several columns without a key.
   package static func contains(_ values: borrowing Cell, in keys: borrowing Cell) throws -> Cell {
     if let table = keys.table, table.kind.overwrites, table.snapshot.key != nil {
+      // The index would round a fraction.
+      if values.elementType.isFloating, case let rows = table.snapshot, let names = rows.key?.columns, names.count == 1,
+        let column = rows.columnIndex(names[0]), !rows.columns[column].type.isFloating
+      {
+        return try contains(values, in: .vector(rows.columns[column]))
+      }
       return try contains(values, inKeysOf: table)
     }
     if keys.isScalar, keys.isNull {
@@ -24,9 +30,7 @@ package enum InOperator {
     return try OperatorKernel.mapElements(try plain(values), "in") { own in
       // `x in (0)` is a list of one member.
       if isScalar { return try contains(own, inAnyOf: [keys]) }
-      let found: Vector = try contains(own, in: keys)
-      if own.type.isFloating, keys.type.isIntegerLike { try reportRounding(of: own, found: found) }
-      return found
+      return try contains(own, in: keys)
     }
   }
 
@@ -50,23 +54,6 @@ package enum InOperator {
       }
       return found
     }
-  }
-
-  /// Reports the fractions that were found among integers.
-  private static func reportRounding(of values: Vector, found: Vector) throws {
-    let numbers: Vector = try values.cast(to: .double)
-    let (source, flags) = (numbers.pointer(Double.self), found.pointer(Int8.self))
-    var (count, first): (Int, Int) = (0, 0)
-    for row in (0..<found.count).reversed() where flags[row] == 1 && source[row] != source[row].rounded() {
-      count += 1
-      first = row
-    }
-    withExtendedLifetime(numbers) {}
-    guard count > 0, LossReceiver.ofTask.value?.isDue() == true else { return }
-    try Loss(
-      .roundedMatch, count: count, target: "the integers after `in`", example: Loss.example(values.cell(at: first)),
-      hint: "convert the integers with `double`, or round the values"
-    ).report()
   }
 
   private static func keyVector(_ keys: borrowing Cell) throws -> Vector {
@@ -146,8 +133,7 @@ package enum InOperator {
     let result = try FixedVector(.bool, count: values.count)
     result.pointer(Int8.self).update(repeating: 0, count: values.count)
     for list in lists where lists.count == 1 || isComparable(values.type, list.type) {
-      let answers = try contains(
-        values, in: values.type.isFloating && list.type.isIntegerLike ? list.cast(to: .double) : list)
+      let answers = try contains(values, in: list)
       for row in 0..<values.count { result.pointer(Int8.self)[row] |= answers.pointer(Int8.self)[row] }
     }
     return result
@@ -236,14 +222,13 @@ package enum InOperator {
     }
   }
 
-  /// Both of one type. Floats that are looked for among integers are rounded to integers first.
+  /// Both of one type.
   private static func aligned(_ values: Vector, _ keys: Vector) throws -> (Vector, Vector) {
     let types = (values.type, keys.type)
     if types.0 == types.1, values.scale == keys.scale { return (values, keys) }
     if types.0 == .symbol, types.1.isLiteral || types.1 == .char { return (values, keys) }
     if types.0.isNumeric, types.1.isNumeric {
-      let values = types.0.isFloating && types.1.isIntegerLike ? try values.cast(to: .long) : values
-      let common = NumericOperators.promoted(values.type, types.1)
+      let common = types.0.isFloating && types.1.isIntegerLike ? .double : NumericOperators.promoted(types.0, types.1)
       return (try values.cast(to: common), try keys.cast(to: common))
     }
     if types.0.isLiteral || types.0 == .char, types.1.isLiteral || types.1 == .char {
@@ -274,10 +259,12 @@ package enum InOperator {
       return (try TemporalAlignment.convert(values, to: common), try TemporalAlignment.convert(keys, to: common))
     }
     if types.1.isDecimal, let exact = try DecimalScale.alignedForSearch(values, keys) { return exact }
-    if types.1.isDecimal, types.0.isNumeric || types.0.isLiteral {
+    if types.1.isDecimal, types.0.isIntegerLike || types.0.isLiteral {
       return (try values.cast(to: types.1, scale: keys.scale), keys)
     }
-    if types.0.isDecimal, types.1.isNumeric { return (try values.cast(to: .double), try keys.cast(to: .double)) }
+    if types.0.isDecimal && types.1.isNumeric || types.0.isNumeric && types.1.isDecimal {
+      return (try values.cast(to: .double), try keys.cast(to: .double))
+    }
     if types.0.isTemporal, types.1.isIntegerLike {
       return (try TemporalOperators.raw(values).cast(to: .long), try keys.cast(to: .long))
     }

@@ -11,7 +11,7 @@ extension Loss {
   @discardableResult
   package static func check(
     _ value: borrowing Cell, as type: ElementType, scale: Int, in place: @autoclosure () -> String,
-    isUpdate: Bool = false, renamed: ((Loss) -> Loss)? = nil
+    isUpdate: Bool = false
   ) throws -> Bool {
     guard type.storage.isFixedWidth else { return false }
     var count: LossCount = LossCount(to: type, scale: scale, isCast: false)
@@ -21,21 +21,8 @@ extension Loss {
       return false
     }
     guard !count.isEmpty else { return false }
-    guard count.hasRefusal || LossReceiver.ofTask.value?.isDue() == true else { return true }
-    for loss in count.losses(in: place()) { try (renamed?(loss) ?? loss).report() }
+    for loss in count.losses(in: place()) { try loss.report() }
     return true
-  }
-
-  /// Checks the later values of a function whose result has the type of its first ones.
-  package static func check(_ value: borrowing Cell, joinedTo first: Vector, by function: String) throws {
-    guard value.isScalar || value.vector != nil, value.elementType != first.type || value.scale != first.scale else {
-      return
-    }
-    try check(value, as: first.type, scale: first.scale, in: "result of `\(function)`") {
-      Loss(
-        .firstType, count: $0.count, target: $0.target, example: $0.example,
-        hint: "convert the first values to a wider type")
-    }
   }
 
   /// Checks a value for some elements of a vector.

@@ -32,8 +32,6 @@ package struct Loss: Sendable {
       switch kind {
       case .cutString where isRefused: ("string is no plain number for", "strings are no plain numbers for")
       case .cutString: ("string is read only in part for", "strings are read only in part for")
-      case .roundedMatch: ("value is found only after rounding in", "values are found only after rounding in")
-      case .firstType: ("value is changed for", "values are changed for")
       case .lostFraction where isRefused: ("value has a fraction for", "values have fractions for")
       case .lostFraction: ("value is rounded for", "values are rounded for")
       case .lostTime: ("time is truncated for", "times are truncated for")
@@ -104,16 +102,11 @@ package struct Loss: Sendable {
 package final class LossReceiver {
   package static let ofTask: TaskLocal<LossReceiver> = TaskLocal()
 
-  /// Counts a lossy step, and tells whether to describe it. A long loop would otherwise spend its time on messages.
-  let isDue: () -> Bool
   let receive: (Loss) throws -> Void
   /// Whether the recipient of an error may see the data in it.
   package var showsValues: () -> Bool = { true }
 
-  package init(isDue: @escaping () -> Bool, receive: @escaping (Loss) throws -> Void) {
-    self.isDue = isDue
-    self.receive = receive
-  }
+  package init(receive: @escaping (Loss) throws -> Void) { self.receive = receive }
 
   /// Stops the reports of the calling task, which is about to write rows that are not those of its statement.
   /// - Returns: the receiver, which the caller puts back into `ofTask`.

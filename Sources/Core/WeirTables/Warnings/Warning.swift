@@ -1,10 +1,6 @@
-extension Warning {
-  /// Whether release 0.6.0 had the warning. `warningsAsErrors` covers only these, so that a new check stops no program.
-  package var isOriginal: Bool { !Self.allCases.drop { $0 != .changedMeaning }.dropFirst().contains(self) }
-}
-
-/// The kinds of warnings. Comments and the setting `disabledWarnings` use the raw values, which `docs/warnings.md`
-/// lists. New kinds go at the end.
+/// The kinds of errors, notes and hints about likely mistakes. Comments and the setting `disabledWarnings` use the raw
+/// values, which `docs/reference/warnings.md` lists. The function that reports a kind decides its level: see
+/// `SessionContext.refuse`, `SessionContext.warn` and `Lowerer.hint`.
 package enum Warning: String, CaseIterable, Sendable {
   case lostValue = "lost-value"
   case cutString = "cut-string"
@@ -34,15 +30,12 @@ package enum Warning: String, CaseIterable, Sendable {
   case indexRange = "index-range"
   case unusedResult = "unused-result"
   case closureCopy = "closure-copy"
-  case changedMeaning = "changed-meaning"
   case partialCheckpoint = "partial-checkpoint"
   case repeatedResults = "repeated-results"
   case localEngine = "local-engine"
   case sortKey = "sort-key"
-  case constantRow = "constant-row"
   case outerAggregate = "outer-aggregate"
   case joinBacklog = "join-backlog"
-  case roundedMatch = "rounded-match"
   case dateUnit = "date-unit"
   case firstType = "first-type"
   case changedValue = "changed-value"
@@ -56,7 +49,6 @@ package enum Warning: String, CaseIterable, Sendable {
   case nullComparison = "null-comparison"
   case asofKey = "asof-key"
   case midnightMatch = "midnight-match"
-  case parameterHabit = "parameter-habit"
   case hiddenBuiltin = "hidden-builtin"
   case dayInterval = "day-interval"
   case skippedCompaction = "skipped-compaction"
@@ -83,7 +75,6 @@ package enum Warning: String, CaseIterable, Sendable {
   case rowCount = "row-count"
   case renamedColumns = "renamed-columns"
   case missedLabels = "missed-labels"
-  case matrixIndex = "matrix-index"
   case nanosecondSpan = "nanosecond-span"
   case shortWindow = "short-window"
   case waitingRows = "waiting-rows"
@@ -93,4 +84,17 @@ package enum Warning: String, CaseIterable, Sendable {
   case ignoredTag = "ignored-tag"
   case skippedHistory = "skipped-history"
   case keptDefinition = "kept-definition"
+}
+
+extension Warning {
+  /// Whether a note of this kind says that a value or a row was changed, lost or ignored.
+  package var changesValue: Bool {
+    switch self {
+    case .lostValue, .cutString, .lostFraction, .lostTime, .lostRows, .keptType, .changedValue, .digitCharacters,
+      .overflow, .indexRange, .missingKey, .missedLabels, .datePattern, .fileFormat, .jsonKey, .columnOrder,
+      .metricOrder, .lateRows, .joinBacklog, .replacedRows, .resultLoss, .ignoredTag, .unusedOption:
+      true
+    default: false
+    }
+  }
 }

@@ -7,13 +7,13 @@ import WeirTables
 // Copies of databases on disk in directories outside of them.
 extension AdminCatalog {
   static let backupStatus: [Builtin] = [
-    Builtin("getBackupStatus([userName])") { call in .table(try BackupTasks.report(call)) }.givingWay
+    Builtin("getBackupStatus([userName])") { call in .table(try BackupTasks.report(call)) }
   ]
 
   static let databaseBackups: [Builtin] = [
     Builtin(
       "backup(backupDir, dbPath|sqlObj, [force=false], [parallel=false], [snapshot=true], [tableName], [partition], [keyPath])"
-    ) { call in .int(try BackupCall.backup(call)) }.givingWay,
+    ) { call in .int(try BackupCall.backup(call)) },
     Builtin("backupHome(dir, [repair=false])") { call in
       let session = call.session
       let name = try call.string(0)
@@ -27,7 +27,7 @@ extension AdminCatalog {
       for number in [report.files, report.bytes, report.copiedFiles, report.copiedBytes] { values.push(.long(number)) }
       let keys = try StringVector(["files", "bytes", "copiedFiles", "copiedBytes"])
       return .dictionary(try DictionaryObject(keys: keys, values: values, isOrdered: true))
-    }.givingWay.callable(by: .administrators),
+    }.callable(by: .administrators),
     Builtin("backupDB(backupDir, dbPath, [keyPath])") { call in
       let database = try DatabasePaths.database(call, 1)
       return .int(try BackupCall.save(call, database, nil, .database(removesStale: true)))
@@ -38,7 +38,7 @@ extension AdminCatalog {
     },
     Builtin(
       "restore(backupDir, dbPath, tableName, partition, [force=false], [outputTable], [parallel=false], [snapshot=false], [keyPath])"
-    ) { call in .vector(try StringVector(try RestoreCall.partitions(call))) }.givingWay.callable(by: .unrestricted),
+    ) { call in .vector(try StringVector(try RestoreCall.partitions(call))) }.callable(by: .unrestricted),
     Builtin("restoreDB(backupDir, dbPath, [newDBPath], [keyPath])") { call in
       let backup = try BackupCall.copies(call)
       let target = try call.string(2, default: backup.directory)
@@ -55,7 +55,7 @@ extension AdminCatalog {
     }.callable(by: .unrestricted),
     Builtin("migrate(backupDir, [backupDBPath], [backupTableName], [newDBPath], [newTableName], [keyPath])") { call in
       .table(try RestoreCall.migrate(call))
-    }.givingWay.callable(by: .unrestricted),
+    }.callable(by: .unrestricted),
     Builtin("loadBackup(backupDir, dbPath, partition, tableName)") { call in
       let backup = try BackupCall.copies(call)
       return .table(Table(try backup.rows(of: try call.string(3), in: try BackupCall.partition(call, backup))))
@@ -100,6 +100,6 @@ extension AdminCatalog {
       }
     }
     if let callers = builtin.callers { _ = named.callable(by: callers) }
-    return builtin.givesWay ? named.givingWay : named
+    return named
   }
 }

@@ -12,7 +12,7 @@ extension AdminCatalog {
       // Earlier output of the script comes before that of the command.
       call.session.output.endStatement()
       return .int(try naming(call.name) { try SystemProcess.runShell(command) })
-    }.givingWay.callable(by: .administrators)
+    }.callable(by: .administrators)
   ]
 
   private static func requireShell(_ session: SessionContext) throws {

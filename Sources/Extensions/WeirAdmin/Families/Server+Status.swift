@@ -6,7 +6,7 @@ import WeirTables
 
 // The questions of monitoring scripts. A value that Weir does not measure is null.
 extension AdminCatalog {
-  static let serverStatus: [Builtin] = (processStatus + queryStatus + storageStatus + absentWork).map(\.givingWay)
+  static let serverStatus: [Builtin] = processStatus + queryStatus + storageStatus + absentWork
 
   private static let processStatus: [Builtin] = [
     Builtin("getLoadedPlugins()") { call in

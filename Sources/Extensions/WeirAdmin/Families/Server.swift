@@ -22,9 +22,9 @@ extension AdminCatalog {
     withoutEffect("setTSDBCacheEngineSize(memSize)").callable(by: .unrestricted),
     withoutEffect("setOLAPCacheEngineSize(memSize)").callable(by: .unrestricted),
     withoutEffect("setMaxConnections(value)").callable(by: .unrestricted),
-    withoutEffect("flushPKEYCache()").givingWay,
-    Builtin("triggerPKEYCompaction(chunkId, [async=true])") { try CompactionCall.run($0) }.givingWay,
-    withoutEffect("updatePKEYDeleteBitmap(chunkId)").givingWay,
+    withoutEffect("flushPKEYCache()"),
+    Builtin("triggerPKEYCompaction(chunkId, [async=true])") { try CompactionCall.run($0) },
+    withoutEffect("updatePKEYDeleteBitmap(chunkId)"),
     Builtin("triggerTSDBCompaction(chunkId, [level=0])") { try CompactionCall.run($0) },
   ]
 
@@ -42,7 +42,7 @@ extension AdminCatalog {
       .string(try workingDirectory(call))
     },
     controllerAlias("getControllerAlias()"),
-    controllerAlias("getActiveMaster()").givingWay,
+    controllerAlias("getActiveMaster()"),
     Builtin("getNodeHost()")
     { call in .string(call.session.servedSite?.host ?? call.session.site.address.host) },
     Builtin("getNodePort()") {
@@ -59,7 +59,7 @@ extension AdminCatalog {
       let alias = call.session.site.alias
       guard try call.string(0) == alias else { throw call.invalid(0, "must be the alias of this node, \(alias)") }
       return try configuration(call)
-    }.givingWay,
+    },
     Builtin("getOS()") { _ in
       .string("linux")
     },
@@ -121,7 +121,7 @@ extension AdminCatalog {
     Builtin("getClusterLiveDataNodes([includeMaster=false])") { call in
       let includesController = try call.bool(0, default: false)
       return .vector(try StringVector(try ServerReport(call.session).liveAddresses(includesController)))
-    }.givingWay,
+    },
     Builtin("getSessionMemoryStat()") { call in .table(try ServerReport(call.session).sessions()) },
   ]
 

@@ -13,6 +13,9 @@ extension TextRules {
       default: continue
       }
     }
+    if let call = try parts(of: query.expressions).first(where: \.aggregatesConstant) {
+      throw refusal("constant-aggregate", "the server takes the constant once: write `count(*)`", call.span)
+    }
     try checkNames(query)
     try checkAggregates(query)
     try checkWindows(query)
@@ -24,6 +27,14 @@ extension TextRules {
     }
     if query.clause(.context) != nil { try checkContext(query) }
     if let clause = query.clause(.group) { try checkItems(query, groupedBy: clause) }
+  }
+
+  /// Checks a query whose rows are used, unlike those of `exists`.
+  func checkConstants(of query: SelectStatement) throws {
+    guard query.source != nil, query.grouping.isEmpty, let first = query.items.first,
+      query.items.allSatisfy(\.expression.isLiteral)
+    else { return }
+    throw refusal("constant-row", "the server gives one row for constants: select a column too", first.span)
   }
 
   private func checkNames(_ query: SelectStatement) throws {

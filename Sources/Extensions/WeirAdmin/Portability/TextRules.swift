@@ -62,6 +62,7 @@ struct TextRules {
   // MARK: Expressions
 
   func check(_ expression: Expression) throws {
+    if case .select(let query) = expression.kind { try checkConstants(of: query) }
     switch expression.kind {
     case .arrayType(let element):
       if ["STRING", "SYMBOL"].contains(element.word) { throw Self.stringArrays(expression.span) }

@@ -85,14 +85,14 @@ enum SampleArguments {
   static func withoutNulls(_ call: borrowing Call, _ index: Int) throws -> DenseMatrix {
     let samples = try NumberColumn.matrix(call, index)
     try requireNumbers(call, index, samples.values)
-    try warnOfNulls(call, index)
+    try refuseNulls(call, index)
     return samples
   }
 
-  /// Warns of the nulls of a matrix or vector of samples, which `DenseMatrix` reads as 0.
-  static func warnOfNulls(_ call: borrowing Call, _ index: Int) throws {
+  /// Refuses the nulls of a matrix or vector of samples, which `DenseMatrix` would read as 0.
+  static func refuseNulls(_ call: borrowing Call, _ index: Int) throws {
     guard (call[index].matrix?.values ?? call[index].vector)?.hasNull == true else { return }
-    try call.warn(.nullSamples, "\(call.name): the nulls of the samples count as 0", hint: "remove these rows, or use `nullFill`")
+    try call.refuse(.nullSamples, "\(call.name): the samples have nulls", spelling: "remove these rows, or use `nullFill`")
   }
 
   /// The centers that `kmeans` begins with.

@@ -92,7 +92,7 @@ struct Prediction {
   /// The columns that the model was made of; by their order where a table has other names.
   private static func samples(_ call: borrowing Call, _ model: DictionaryObject) throws -> DenseMatrix {
     guard let names = try model.value(.string("xColNames")), let table = call[1].table?.snapshot else {
-      try SampleArguments.warnOfNulls(call, 1)
+      try SampleArguments.refuseNulls(call, 1)
       return try NumberColumn.matrix(call, 1)
     }
     let wanted = names.vector.map { names in (0..<names.count).map { names.text(at: $0) } } ?? [names.text]

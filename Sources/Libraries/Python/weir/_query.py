@@ -8,7 +8,6 @@ import sys
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from . import _notices
 from ._convert import _is_instance, _nanoseconds
 from ._errors import refusal
 from ._native import Handle, c_string, lib
@@ -94,15 +93,16 @@ class Query:
                 text = f"`delete` would change only a temporary copy of the frame `{word}`; {advice}"
                 raise refusal("value", text, "frame-copy")
 
-    def warn_of_days(self, tables: Mapping[str, set[str]]) -> None:
-        """Warns of `d - 30` and `max(d) - 30` for the `midnight_columns` of the tables."""
+    def refuse_days(self, tables: Mapping[str, set[str]]) -> None:
+        """Refuses `d - 30` and `max(d) - 30` for the `midnight_columns` of the tables."""
         columns = {column for name, own in tables.items() if name in self._words for column in own}
         for index, sign in enumerate(self._words if columns else ()):
             call, opening, argument, last, _, count, after = map(self._word, range(index - 4, index + 3))
             name = argument if call in ("max", "min", "first", "last") and opening + last == "()" else last
             if sign in ("+", "-") and name in columns and count.isdigit() and len(count) < 4 and after != "*":
                 text = f"`{name}` is a timestamp, so `{sign} {count}` does not count days"
-                _notices.warn("dates-as-timestamps", f"{text}; write `{sign} {count}d`, or use `date({name})`")
+                advice = f"write `{sign} {count}d`, or use `date({name})`"
+                raise refusal("value", f"{text}; {advice}", "dates-as-timestamps")
 
     def match_durations(self, tables: Mapping[str, set[str]]) -> None:
         """Gives a `timedelta` the nanoseconds of the column of durations that it is compared with."""

@@ -128,7 +128,7 @@ class Session:
             found = query.frames(scope if self._policy is None else {}).items()
             frames = {name: query.narrowed(name, frame) for name, frame in found if name not in self}
             query.refuse_delete(frames)
-            query.warn_of_days(self._midnights | {name: midnight_columns(frame) for name, frame in frames.items()})
+            query.refuse_days(self._midnights | {name: midnight_columns(frame) for name, frame in frames.items()})
             query.match_durations(self._durations | {name: duration_columns(frame) for name, frame in frames.items()})
             statement: Statement = self._prepare(query.text, is_large)
             if not frames:

@@ -9,7 +9,7 @@ package enum WireCatalog {
     Extension(topics: [FunctionTopic("Servers and clients", declarations).forEveryone])
   }
 
-  package static let declarations: [Builtin] = (connecting + requests).map(\.givingWay) + objectFiles
+  package static let declarations: [Builtin] = connecting + requests + objectFiles
 
   private static let connecting: [Builtin] = [
     Builtin("getRequiredAPIVersion([apiType])") { _ in

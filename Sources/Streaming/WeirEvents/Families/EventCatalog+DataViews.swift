@@ -13,7 +13,7 @@ extension EventCatalog {
       let view = try DataView(call)
       try EngineBoard.of(call.session).add(view)
       return view.copiedForAssignment()
-    }.givingWay,
+    },
     Builtin("getDataViewEngine([CEPEngine], [dataViewEngineName])") { call in
       guard call.isGiven("dataViewEngineName") else { return try call.dataView(0).copiedForAssignment() }
       guard call.isGiven("CEPEngine") else { return try call.dataView(1).copiedForAssignment() }
@@ -26,7 +26,7 @@ extension EventCatalog {
         }
         return view.copiedForAssignment()
       }
-    }.givingWay,
+    },
     Builtin("updateDataViewItems(engine, keys, valueNames, newValues)") { call in
       let (view, names) = (try call.dataView(0), try call.strings(2))
       let values = AnyVector(capacity: names.count)
@@ -38,16 +38,16 @@ extension EventCatalog {
       guard values.count == names.count else { throw call.invalid(3, "must have a value for each of `valueNames`") }
       try view.update(try call.keys(of: view), names: names, values: values)
       return .missing
-    }.givingWay,
+    },
     Builtin("deleteDataViewItems(engine, keys)") { call in
       let view = try call.dataView(0)
       try view.delete(try call.keys(of: view))
       return .missing
-    }.givingWay,
+    },
     Builtin("dropDataViewEngine(name)") { call in
       try EngineBoard.of(call.session).remove(try call.dataView(0).name)
       return .missing
-    }.givingWay,
+    },
   ]
 }
 

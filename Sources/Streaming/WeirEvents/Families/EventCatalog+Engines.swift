@@ -10,7 +10,7 @@ extension EventCatalog {
       let serializer = try EventSerializer(call)
       try EngineBoard.of(call.session).add(serializer)
       return serializer.copiedForAssignment()
-    }.givingWay,
+    },
     Builtin(
       "createCEPEngine(name, monitors, dummyTable, eventSchema, [deserializeParallelism=1], [timeColumn], "
         + "[eventQueueDepth=1024], [outputTable], [dispatchKey], [dispatchBucket], [useSystemTime=true], "
@@ -20,7 +20,7 @@ extension EventCatalog {
       let engine = try EventEngine(try EventEngineOptions(call), by: call.session)
       try engine.start()
       return engine.copiedForAssignment()
-    }.givingWay,
+    },
     Builtin("appendEvent(engine, events)") { call in
       switch try call.engineObject(0) {
       case let engine as EventEngine: try engine.append(events: call[1])
@@ -28,7 +28,7 @@ extension EventCatalog {
       default: throw call.expected(0, "a CEP engine, a serializer, or the name of one")
       }
       return .missing
-    }.givingWay,
+    },
     Builtin(
       "appendEventWithResponse(engine, event, responseType, [timeout=5000], [condition], [returnType='instance'])"
     ) { call in
@@ -37,8 +37,8 @@ extension EventCatalog {
       return try call.eventEngine(0).request(
         call[1], responseType: try call.string(2), condition: try call.condition("condition"),
         milliseconds: try call.positiveNumber("timeout") ?? 5000, asDictionary: form == "dict", by: call.session)
-    }.givingWay,
-    Builtin("getCEPEngineStat(engine)") { call in .dictionary(try call.eventEngine(0).detailedStatus()) }.givingWay,
+    },
+    Builtin("getCEPEngineStat(engine)") { call in .dictionary(try call.eventEngine(0).detailedStatus()) },
     Builtin("getCEPEngineMonitor(engine, subEngineName, [monitorName])") { call in
       try call.withSubEngine { subEngine in
         guard call.isGiven("monitorName") else {
@@ -46,7 +46,7 @@ extension EventCatalog {
         }
         return try call.namedMonitor(in: subEngine).value(in: call.session)
       }
-    }.givingWay,
+    },
     Builtin("getCEPEngineSubMonitor(engine, subEngineName, monitorName)") { call in
       try call.withSubEngine { subEngine in
         let top = try call.namedMonitor(in: subEngine)
@@ -55,7 +55,7 @@ extension EventCatalog {
         }
         return try call.dictionary(of: below)
       }
-    }.givingWay,
+    },
   ]
 }
 

@@ -15,7 +15,7 @@ extension EventCatalog {
         throw call.invalid(call.index(of: "monitor"), "belongs to another sub-engine")
       }
       return try monitor.subEngine.addListener(try ListenerRequest(call), to: monitor).copiedForAssignment()
-    }.receiving(as: "monitor").givingWay,
+    }.receiving(as: "monitor"),
     Builtin("getEventListener([listenerName], [monitor])") { call in
       let monitor = try call.receivingMonitor()
       return try monitor.engine.inspect {
@@ -31,20 +31,20 @@ extension EventCatalog {
         }
         return .dictionary(all)
       }
-    }.receiving(as: "monitor").givingWay,
+    }.receiving(as: "monitor"),
     Builtin("terminate(listener)") { call in
       guard let listener = call[0].resource as? Listener else { throw call.expected(0, "a listener") }
       try listener.monitor.engine.enter { listener.monitor.subEngine.end(listener) }
       return .missing
-    }.givingWay,
+    },
     Builtin("sendEvent(event)") { call in
       try call.requireMonitor().subEngine.send(try call.copiedEvent(), isRouted: false)
       return .missing
-    }.givingWay,
+    },
     Builtin("routeEvent(event)") { call in
       try call.requireMonitor().subEngine.send(try call.copiedEvent(), isRouted: true)
       return .missing
-    }.givingWay,
+    },
     Builtin("emitEvent(event, [eventTimeField], [outputName])") { call in
       let monitor = try call.requireMonitor()
       let event = try call.event()
@@ -53,17 +53,17 @@ extension EventCatalog {
       let time = field == nil ? nil : EmbeddedValue(monitor.subEngine.presentTime)
       try monitor.engine.emit(event, time: time, to: try call.string(2, default: ""))
       return .missing
-    }.givingWay,
-    Builtin("spawnMonitor(name, [handler], args...)") { call in try spawn(call) }.givingWay,
+    },
+    Builtin("spawnMonitor(name, [handler], args...)") { call in try spawn(call) },
     Builtin("destroyMonitor([monitor])") { call in
       let monitor = try call.receivingMonitor()
       try monitor.engine.enter { try monitor.subEngine.destroy(monitor) }
       return .missing
-    }.givingWay,
+    },
     Builtin("stopSubEngine()") { call in
       try call.requireMonitor().subEngine.stop()
       return .missing
-    }.givingWay,
+    },
   ]
 
   /// Also takes `self.spawnMonitor(…)`, and the old form without a name.

@@ -196,7 +196,7 @@ final class GraphBoard: SiteService, Sendable {
       let start: GraphStart = try GraphStart(given, replacing: former, by: occasion, for: caller)
       start.attempt = attempt
       func perform() throws -> GraphEntry { try start.perform(origin) }
-      do { return put(try occasion == .submission ? perform() : StoredDefinition.starting(perform)) } catch {
+      do { return put(try StoredWork.run(if: occasion != .submission, perform)) } catch {
         guard attempt != .allColumnsWithLoss, start.hasReadNewColumns() else { throw error }
       }
     }

@@ -65,11 +65,13 @@ final class GraphStart {
   func perform(_ origin: WarningOrigin) throws -> GraphEntry {
     do {
       try caller.cancellation.whileFollowed(by: run.cancellation) {
-        let plan: GraphPlan = try makePlan(origin)
-        try session.enterAsOwner {
-          let owner: PipelineOwner = PipelineOwner(of: session)
-          run.owner = owner
-          try owner.acting { try build(plan, origin) }
+        try StoredWork.run(if: occasion != .submission) {
+          let plan: GraphPlan = try makePlan(origin)
+          try session.enterAsOwner {
+            let owner: PipelineOwner = PipelineOwner(of: session)
+            run.owner = owner
+            try owner.acting { try build(plan, origin) }
+          }
         }
       }
       // A request after the last check in `build` has cancelled the run too, which would then drop all its rows.

@@ -31,7 +31,7 @@ package final class ResultCheck {
     let targets: [String] = Array(shape.names.prefix(names.count))
     let advice: String =
       "columns are matched by position, so return them in the order \(shape.names.joined(separator: ", "))"
-    if !StoredDefinition.isStarting, let (name, target) = Self.swappedColumn(of: names, in: targets) {
+    if !StoredWork.isUnderWay, let (name, target) = Self.swappedColumn(of: names, in: targets) {
       throw KernelError(
         refusing: .resultOrder, "the function's column `\(name)` would go into `\(target)` of \(receiver)",
         spelling: advice + ", or rename them with `as`")
@@ -58,7 +58,7 @@ package final class ResultCheck {
     for index in 0..<min(columns.count, shape.columns.count)
     where columns[index].scalarTag != shape.columns[index].scalarTag && !lossyColumns.contains(index) {
       var first: Loss?
-      try LossReceiver.ofTask.withValue(LossReceiver(isDue: { true }, receive: { first = first ?? $0 })) {
+      try LossReceiver.ofTask.withValue(LossReceiver(receive: { first = first ?? $0 })) {
         // The receiver leaves out the rows that it refuses.
         _ = try Loss.tolerating { try Loss.check(columns[index], for: shape.columns[index], named: shape.names[index]) }
       }

@@ -332,7 +332,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// Drops only the failing rows of a refused batch that a restart may replay, because a replay has other batches. So
-  /// does an engine with a dead-letter table.
+  /// does an engine with a dead-letter table, and any engine in which an integer has overflowed.
   /// - Throws: `error` for any other batch.
   @inline(never)
   private func takeOneByOne(_ rows: TableSnapshot, input: Int, _ results: EngineResults, after error: any Error) throws
@@ -341,7 +341,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     guard !(core is any RoutingCore), lanes.isEmpty else { throw error }
     rejected?.takeBack()
     guard rows.rowCount > 1, FailureClass(of: error) == .rejected,
-      rejected != nil || pipelineNode.hub.monitor.withLock({ pipelineNode.pipeline?.mayReplay == true })
+      rejected != nil || error.isIntegerOverflow
+        || pipelineNode.hub.monitor.withLock({ pipelineNode.pipeline?.mayReplay == true })
     else {
       try rejected?.add(rows.columns, input: input, failedBy: error)
       try rejected?.write()

@@ -114,7 +114,7 @@ extension StreamCatalog {
         _ = try input.appendValues(tuple)
       } else {
         let rows = try call.table(2).snapshotForQuery()
-        if call.isCheckDue() { try call.session.checkColumnOrder(rows.names, into: input, at: call.span) }
+        try call.session.checkColumnOrder(rows.names, into: input, at: call.span)
         _ = try input.append(rows.columns)
       }
       return .missing

@@ -110,7 +110,7 @@ extension Call {
   func checkOutputOrder(
     of core: any EngineCore, metrics: [String], timing: EngineOutput.Timing, at span: SourceSpan
   ) throws {
-    guard !StoredDefinition.isStarting, isGiven("outputTable"), let output = self[index(of: "outputTable")].rowTarget
+    guard !StoredWork.isUnderWay, isGiven("outputTable"), let output = self[index(of: "outputTable")].rowTarget
     else { return }
     let names = Array(try output.columnShape().names.dropLast(timing == .elapsedAndRowsLast ? 2 : 0))
     try checkMetricOrder(metrics, into: names, count: core.resultColumns.count - core.leadingColumnCount, at: span)

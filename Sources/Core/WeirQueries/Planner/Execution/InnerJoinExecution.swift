@@ -155,7 +155,7 @@ struct InnerJoinExecution {
       if let vectors, vectors.0.type == .date || vectors.1.type == .date,
         DateComparison.hasTimeOfDay(.vector(vectors.0.type == .date ? vectors.1 : vectors.0))
       {
-        try frame.session.reportHabit(
+        try frame.session.warn(
           .midnightMatch, at: key.span, "a timestamp with a time of day equals a DATE only at midnight",
           hint: "for the whole day, join on `date(…)` of the timestamp")
       }

@@ -134,6 +134,12 @@ package final class DerivedTable {
           try DerivedTable.forEachPart(of: other, inOrder: inOrder, budget, frame) { part in
             guard let table = shape.map({ Table($0) }) else { return }
             try operation.requireWidth(table.snapshot.columns.count, part.columns.count)
+            // The earlier parts have gone on with their types.
+            for (own, later) in zip(table.snapshot.columns, part.columns) where try own.widened(toHold: later) !== own {
+              throw KernelError(
+                refusing: .firstType, "a union that does not fit in memory cannot widen a column of \(own.type.name)",
+                spelling: "convert that column of its first query with `\(later.type.name.lowercased())`")
+            }
             try table.append(part.columns)
             shape = table.snapshot.withoutRows
             try hand(table.snapshot.columns)

@@ -95,7 +95,9 @@ class BinaryNode: Node {
     _ left: consuming Cell, _ right: consuming Cell, _ frame: Frame, _ forChain: Bool
   ) throws -> Cell {
     try OperandCheck.check(operation, left, self.left.node, right, self.right.node, at: span, frame)
-    do { return try ChainEvaluation.apply(operation, left, right, frame, forChain) } catch { throw placed(error) }
+    do { return try ChainEvaluation.apply(operation, left, right, frame, forChain, at: span) } catch {
+      throw placed(error)
+    }
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {

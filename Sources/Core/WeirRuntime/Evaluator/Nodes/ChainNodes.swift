@@ -3,18 +3,31 @@ import WeirTables
 
 /// Operators between values of which either may be a chain.
 enum ChainEvaluation {
-  /// - Parameter forChain: whether the answer may be a chain.
+  /// - Parameters:
+  ///   - forChain: whether the answer may be a chain.
+  ///   - span: the location of the note for a vector of integers that wraps around; `.none` for no note.
   static func apply(
-    _ operation: BinaryOperation, _ left: consuming Cell, _ right: consuming Cell, _ frame: Frame, _ forChain: Bool
+    _ operation: BinaryOperation, _ left: consuming Cell, _ right: consuming Cell, _ frame: Frame, _ forChain: Bool,
+    at span: SourceSpan = .none
   ) throws -> Cell {
     let scalar = operation.apply(scalars: left.raw, right.raw)
     if scalar.tag != noFastPath { return Cell(owning: scalar) }
-    if let chain = try ElementChain.make(operation, left, right) {
+    if var chain = try ElementChain.make(operation, left, right) {
+      if chain.type.category == .integral, !TrialRun.isUnderWay {
+        chain = chain.onOverflow { [session = frame.session] in try session.noteOverflow($0, at: span) }
+      }
       return forChain ? .chain(chain) : try chain.value(frame.session.host.threads)
     }
-    guard left.isChain || right.isChain else { return try OperatorKernel.apply(operation, left, right) }
-    let threads = frame.session.host.threads
-    return try OperatorKernel.apply(operation, try left.withoutChain(threads), try right.withoutChain(threads))
+    guard !left.isChain, !right.isChain else {
+      let threads = frame.session.host.threads
+      return try apply(operation, left.withoutChain(threads), right.withoutChain(threads), frame, false, at: span)
+    }
+    let overflows: Int = IntegerOverflow.count
+    let result: Cell = try OperatorKernel.apply(operation, left, right)
+    if IntegerOverflow.count != overflows, result.isHeap, !left.elementType.isTemporal, !TrialRun.isUnderWay {
+      try frame.session.noteOverflow(result.elementType, at: span)
+    }
+    return result
   }
 
   /// Calls a built-in that fuses, with arguments that may be chains.

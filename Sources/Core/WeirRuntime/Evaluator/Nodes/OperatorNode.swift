@@ -109,8 +109,6 @@ final class LogicalNode: Node {
 
 /// Any other operator of `OperatorKernel` between two operands.
 package final class KernelOperatorNode: Node {
-  /// Whether it divides one total by another.
-  var isRatio = false
   let operation: BinaryOperation
   let left: Node
   let right: Node
@@ -128,17 +126,14 @@ package final class KernelOperatorNode: Node {
     let leftValue = try left.eval(frame)
     let rightValue = try right.eval(frame)
     try OperandCheck.check(operation, leftValue, left, rightValue, right, at: span, frame)
-    if isRatio { try OperandCheck.checkDivision(leftValue, rightValue, at: span, frame) }
-    do { return try ChainEvaluation.apply(operation, leftValue, rightValue, frame, feedsChain) } catch {
+    do { return try ChainEvaluation.apply(operation, leftValue, rightValue, frame, feedsChain, at: span) } catch {
       throw placed(error)
     }
   }
 
   package override func asOperation(_ frame: Frame) -> NodeOperation? {
     NodeOperation(kind: .binary(operation), operands: [left, right]) { [self] in
-      let node = KernelOperatorNode(operation, left: $0[0], right: $0[1], span: span)
-      node.isRatio = isRatio
-      return node
+      KernelOperatorNode(operation, left: $0[0], right: $0[1], span: span)
     }
   }
 }

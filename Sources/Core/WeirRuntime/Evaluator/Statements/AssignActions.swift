@@ -427,7 +427,7 @@ final class VariableElementAction: Action {
   let index: Operand
   let value: Operand
   let operation: BinaryOperation?
-  /// Whether the statement is in a function with `@jit`, where one index into a matrix means a cell on a server.
+  /// Whether the statement is in a function with `@jit`, where one index into a matrix means a cell.
   private let isInJIT: Bool
 
   init(_ variable: Place, index: Node, value: Node, operation: BinaryOperation?, isInJIT: Bool, span: SourceSpan) {
@@ -486,11 +486,8 @@ final class VariableElementAction: Action {
     if cell.pointee.isMissing {
       throw ScriptError(.name, "the variable `\(variable.name)` has no value here", at: span)
     }
-    if isInJIT, cell.pointee.heapKind == .matrix, position.raw.isInteger, newValue.isScalar {
-      try frame.session.reportHabit(
-        .matrixIndex, at: span,
-        "one index assigns to a whole column of `\(variable.name)`, and to one cell under DolphinDB's `@jit`",
-        hint: "write `\(variable.name)[row, column]` for a cell, or `\(variable.name)[, column]` for a column")
+    if isInJIT, position.raw.isInteger, newValue.isScalar, let rows = cell.pointee.matrix?.rows, rows > 0 {
+      return try writeCell(newValue, at: position.asInt64(), rows: rows, of: cell.pointee.copy())
     }
     do {
       guard let operation else {
@@ -507,6 +504,17 @@ final class VariableElementAction: Action {
         try Indexing.write(
           object, position, try OperatorKernel.apply(operation, try Indexing.read(object, position), newValue))
       }
+    } catch { throw placed(error) }
+  }
+
+  /// Writes one cell of a matrix. The index counts the cells column by column.
+  private func writeCell(_ value: borrowing Cell, at index: Int64, rows: Int, of matrix: borrowing Cell) throws {
+    let row: Cell = .long(index % Int64(rows))
+    let column: Cell = .long(index / Int64(rows))
+    do {
+      guard let operation else { return try Indexing.write(matrix, row, column, value) }
+      let old: Cell = try Indexing.read(matrix, row, column)
+      try Indexing.write(matrix, row, column, OperatorKernel.apply(operation, old, value))
     } catch { throw placed(error) }
   }
 }

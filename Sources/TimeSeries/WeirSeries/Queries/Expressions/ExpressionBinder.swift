@@ -264,8 +264,8 @@ struct ExpressionBinder {
       let isLength = left.isDuration && second.type.form == .text
       if !left.isDuration, !right.isDuration, first.type.form == .time || second.type.form == .time {
         try requireNoTicks()
-        if operation.level == .additive { try warnOfSeconds(after: left, first, right, second) }
-        if operation == .add { try warnOfSeconds(after: right, second, left, first) }
+        if operation.level == .additive { try refuseSeconds(after: left, first, right, second) }
+        if operation == .add { try refuseSeconds(after: right, second, left, first) }
       }
       if let whole = exactArithmetic(operation, first, second), !isMoment { return whole }
       if operation == .add, !isMoment, !isLength, let sum = try sumWithString(first, second, of: left, right) {

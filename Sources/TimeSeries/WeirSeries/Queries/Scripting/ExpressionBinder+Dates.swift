@@ -14,16 +14,10 @@ extension ExpressionBinder {
     guard operation.level == .additive, !legacy.shiftsDatesByTicks, let caller else { return nil }
     let whole: Expression = Expression(.binary(operation, left, right), span: left.span.through(right.span))
     guard let time = try scriptTime(whole) else {
-      try warnOfTicks(after: left, right, in: caller.statementSession)
-      if operation == .add { try warnOfTicks(after: right, left, in: caller.statementSession) }
+      try refuseTicks(after: left, right, in: caller.statementSession)
+      if operation == .add { try refuseTicks(after: right, left, in: caller.statementSession) }
       return nil
     }
-    let unit: String = time.elementType == .date ? "days" : "seconds"
-    let number: UInt64 = try (smallCount(right) ?? smallCount(left) ?? 0).magnitude
-    try caller.statementSession?.reportHabit(
-      .dateUnit, at: whole.span,
-      "this integer counts \(unit); up to release 0.6.0 it counted the ticks of the table",
-      hint: "write its unit, as in `\(number)\(unit.prefix(1))`, or `\(number)a` for milliseconds")
     return try constant(time)
   }
 
@@ -45,7 +39,7 @@ extension ExpressionBinder {
     }
     let origin: WarningOrigin = WarningOrigin(session, at: column.span)
     return VectorExpression(comparison.type, of: [comparison]) { [clock] batch in
-      if origin.isCheckDue(), try clock.hasTimeOfDay(times.values(batch)) {
+      if try clock.hasTimeOfDay(times.values(batch)) {
         try DateComparison.warnOfMidnight(name, from: origin)
       }
       return try comparison.values(batch)
@@ -114,14 +108,15 @@ extension ExpressionBinder {
     }
   }
 
-  /// Warns of any number that counts ticks beside a DATETIME of the script, as in `latest - 86400`.
-  func warnOfSeconds(
+  /// Refuses any number that counts ticks beside a DATETIME of the script, as in `latest - 86400`.
+  func refuseSeconds(
     after time: Expression, _ boundTime: VectorExpression, _ count: Expression, _ boundCount: VectorExpression
   ) throws {
     // Arithmetic on integers, as in `24 * 3600`, is bound as DOUBLE.
     let form: ValueForm = boundCount.type.form
     guard form.isInteger || form == .real, !legacy.shiftsDatesByTicks, let session = caller?.statementSession,
-      !count.hasPart(where: \.isDuration), try boundTime.wasDatetime || scriptValue(time)?.elementType == .datetime
+      !session.meansSeriesUnits(at: count.span), !count.hasPart(where: \.isDuration),
+      try boundTime.wasDatetime || scriptValue(time)?.elementType == .datetime
     else { return }
     var hint: String = "write its unit, as in `(\(session.text(of: count.span))) * 1s`"
     if let value = try scriptValue(count), !value.elementType.isFloating {
@@ -131,22 +126,22 @@ extension ExpressionBinder {
       let number: UInt64 = value.rawInteger.magnitude
       hint = "write its unit, as in `\(number)s`, or `\(number)a` for milliseconds"
     }
-    try session.reportHabit(
-      .dateUnit, at: count.span, "on a time-series table, this number counts ticks, and not seconds", hint: hint)
+    try session.refuse(
+      .dateUnit, at: count.span, "on a time-series table, this number counts ticks, and not seconds", spelling: hint)
   }
 
-  /// Warns of `today() - 30` and `day - 4 * 7`, and in a change of `now() - 30`. TDengine's own clients mean its units.
-  private func warnOfTicks(after time: Expression, _ count: Expression, in session: SessionContext?) throws {
-    guard let session, !session.prefersTimeSeries else { return }
+  /// Refuses `today() - 30` and `day - 4 * 7`, and in a change of `now() - 30`.
+  private func refuseTicks(after time: Expression, _ count: Expression, in session: SessionContext?) throws {
+    guard let session, !session.meansSeriesUnits(at: count.span), !count.hasPart(where: \.isDuration) else { return }
     let name: String = (PlainCall(time)?.name ?? time.plainName)?.lowercased() ?? ""
     let isClock: Bool =
       try (name == "today" || name == "now" && session.changesRows) && !isColumn(time) && variables[name] == nil
     guard try isClock || scriptTime(time)?.elementType == .date,
       let number = try smallCount(count) ?? Self.smallCount(computed(count) ?? .void)
     else { return }
-    try session.reportHabit(
+    try session.refuse(
       .dateUnit, at: count.span, "on a time-series table, this number counts ticks, and not days",
-      hint: "write its unit, as in `\(number)d`, or `\(number)a` for milliseconds")
+      spelling: "write its unit, as in `\(number)d`, or `\(number)a` for milliseconds")
   }
 }
 

@@ -34,7 +34,7 @@ extension SeriesSite {
       known = span
       return span
     }
-    let receiver = LossReceiver(isDue: { true }, receive: { try session.report($0, at: location()) })
+    let receiver = LossReceiver { try session.report($0, at: location()) }
     do {
       try site.withLock(on: .databases(databases), reads: false) {
         try site.requireNoCall()
