@@ -16,10 +16,24 @@ package enum DateComparison {
     _ operation: BinaryOperation, _ left: borrowing Cell, _ leftNode: Node, _ right: borrowing Cell, _ rightNode: Node,
     _ frame: Frame
   ) throws {
-    guard left.tag != right.tag, operation.isComparison else { return }
+    guard operation.isComparison else { return }
+    if left.isHeap, right.isHeap { return try checkVectors(left, leftNode, right, rightNode, frame) }
+    guard left.tag != right.tag else { return }
     let isEquality: Bool = operation == .equal || operation == .notEqual
     if !right.isHeap { try check(left, at: leftNode.span, against: right, at: rightNode.span, isEquality, frame) }
     if !left.isHeap { try check(right, at: rightNode.span, against: left, at: leftNode.span, isEquality, frame) }
+  }
+
+  @inline(never)
+  private static func checkVectors(
+    _ left: borrowing Cell, _ leftNode: Node, _ right: borrowing Cell, _ rightNode: Node, _ frame: Frame
+  ) throws {
+    guard let first = left.vector?.type, let second = right.vector?.type else { return }
+    if first.isTemporal, second.isNumeric {
+      try check(left, at: leftNode.span, against: right, at: rightNode.span, false, frame)
+    } else if first.isNumeric, second.isTemporal {
+      try check(right, at: rightNode.span, against: left, at: leftNode.span, false, frame)
+    }
   }
 
   /// Whether a timestamp of a vector lies after midnight.
