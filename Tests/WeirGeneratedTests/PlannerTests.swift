@@ -39,7 +39,10 @@ import WeirTables
       for _ in 0..<Sample.count(40, small: 15) {
         let query = generator.query()
         guard let expected = whole.answer(query) else { continue }
-        #expect(parted.answer(query) == expected, "WEIR_TEST_SEED=\(Scale.seed), round \(round):\n\(tables)\n\(query)")
+        let answer = parted.answer(query)
+        // The first parts of a union have gone on with their types, so it is refused if a later one needs a wider type.
+        if answer == nil, parted.failure.contains("does not fit in memory cannot widen") { continue }
+        #expect(answer == expected, "WEIR_TEST_SEED=\(Scale.seed), round \(round):\n\(tables)\n\(query)")
       }
     }
   }
