@@ -36,6 +36,9 @@ extension SeriesSite {
 
   /// The factor by which a stored time is too small, if it reads as a recent Unix time in a coarser unit.
   static func missingFactor(of time: Int64, _ precision: TimePrecision) -> Int64? {
+    // A series that counts whole seconds from 0 passes 2,000,000,000 nanoseconds.
+    let second: Int64 = precision.stored(precision.ticksPerSecond)
+    if time < 60 * second, time % second == 0 { return nil }
     var perSecond: Int64 = 1
     while perSecond < precision.ticksPerSecond {
       if recentSeconds.contains(time / precision.unitsPerTick / perSecond) {
