@@ -71,6 +71,8 @@ extension ScalarForms {
     guard let interval = units?.isExact == true ? units?.count : call.words(1).wholeNumber, interval > 0 else {
       return nil
     }
+    // The body reports a number that probably does not mean nanoseconds.
+    guard units != nil || NanosecondSpan(call[1], of: type) == nil else { return nil }
     return value.isNullScalar ? value : scalar(TimeGrid(step: interval).start(before: value.integer), type)
   }
 
