@@ -90,8 +90,8 @@ extension Warning {
   /// Whether a note of this kind says that a value or a row was changed, lost or ignored.
   package var changesValue: Bool {
     switch self {
-    case .lostValue, .cutString, .lostFraction, .lostTime, .lostRows, .keptType, .changedValue, .digitCharacters,
-      .overflow, .indexRange, .missingKey, .missedLabels, .datePattern, .fileFormat, .jsonKey, .columnOrder,
+    case .lostValue, .cutString, .lostFraction, .lostTime, .lostRows, .digitCharacters,
+      .overflow, .indexRange, .missingKey, .missedLabels, .datePattern, .fileFormat, .columnOrder,
       .metricOrder, .lateRows, .joinBacklog, .replacedRows, .resultLoss, .ignoredTag, .unusedOption:
       true
     default: false
