@@ -59,7 +59,8 @@ async def test_several_errors_and_unknown_names_in_one_function(client):
 
 async def test_a_function_without_its_end_is_still_resolved(client):
     found = await diagnostics(client, "def f(x) {\n  y = x + nope\n\nz = f(1)\ndef g(): f(z)\n")
-    assert [start(item) for item in found] == [(0, 9), (1, 10), (4, 11)]
+    assert [start(item) for item in found] == [(0, 9), (1, 10), (3, 4), (4, 11)]
+    assert "without `return`" in found[2].message
 
 
 async def test_positions_count_utf16(client):

@@ -101,12 +101,12 @@ def test_a_table_in_a_directory_is_compacted_by_its_handle() -> None:
     assert holders() == []
 
 
-def test_a_chunk_that_is_gone_only_warns() -> None:
+def test_a_chunk_that_is_gone_is_an_error() -> None:
     create("TSDB", 100)
     script = """chunk = exec chunkId from getChunksMeta(); triggerTSDBCompaction(chunk)
         dropDatabase("dfs://d"); triggerTSDBCompaction(chunk)"""
     done = weir("--home", "home", "-c", script)
-    assert done.returncode == 0 and done.stderr.count("no `chunkId`") == 1
+    assert done.returncode == 1 and done.stderr.count("no `chunkId`") == 1
 
 
 def test_a_compaction_keeps_rows_without_the_last_column_possible() -> None:
