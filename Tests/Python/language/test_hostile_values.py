@@ -130,6 +130,12 @@ def test_deep_values(tmp_path, kind):
     assert failures(tmp_path, scripts, DEEP[kind], "h = h0\n", seconds=(0.1, 0.5)) == []
 
 
+def test_deep_metacode_at_the_end_of_the_stack(tmp_path):
+    descend = "def f(h) {{ try {{ return f(h) }} catch (e) {{ return {} }} }}\nf(h0)".format
+    uses = ["string(h)", "print(h)", "eval(h)", "eqObj(h, h)", "makeUnifiedCall(abs, [h])", "objectComponent(h)"]
+    assert failures(tmp_path, list(map(descend, uses)), DEEP["deep metacode"], seconds=(2, 3)) == []
+
+
 def large_calls():
     scripts = []
     for call in CALLS:

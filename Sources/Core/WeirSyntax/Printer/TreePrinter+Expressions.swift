@@ -1,7 +1,12 @@
+import CKernels
+
 extension TreePrinter {
-  /// An expression without parentheses around it.
+  /// An expression without parentheses around it. Near the end of the stack it is `…`, which does not parse.
   func plainText(_ expression: Expression) -> String {
-    switch expression.kind {
+    guard weir_frame_address() >= weir_stack_lowest_address() + min(128 << 10, UInt(weir_stack_size()) / 16) else {
+      return "…"
+    }
+    return switch expression.kind {
     case .constant(let constant): text(constant)
     case .constants(let constants) where isExact: row(constants)
     case .constants(let constants): "[" + constants.map(text).joined(separator: ",") + "]"
