@@ -197,6 +197,9 @@ private struct LevelPruning {
   }
 
   /// The places whose values reach into a range, either side of which may be open.
+  ///
+  /// The optimiser of Swift 6.3 crashes when it inlines the reading of a borrowed cell into the caller's loop.
+  @inline(never)
   private func reached(
     _ low: borrowing Cell, _ high: borrowing Cell, from first: Vector?, to last: Vector?, isOpen: Bool
   ) throws -> [Int] {
