@@ -43,7 +43,7 @@ final class ChangeGuard {
     for test in compared?.tests ?? [] { try test.check(query) }
   }
 
-  /// The same for a statement with `context by`, whose query filters its rows by itself.
+  /// Checks the comparisons with nulls of a statement with `context by`, whose query filters its rows by itself.
   func checkNulls(before query: QueryExecution) throws {
     let terms: [Expression] = query.statement.conditions.flatMap(\.conjuncts)
     guard terms.contains(where: { NullBound($0, isDelete: settings.isEmpty, query.binder) != nil }),

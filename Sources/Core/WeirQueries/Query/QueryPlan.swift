@@ -252,7 +252,7 @@ package final class QueryPlans {
     if found.places != dayMatches.places { (dayMatches, known) = (found, []) }
   }
 
-  /// The same for a table without partitions.
+  /// Clears the matches of whole days, for a table without partitions.
   func forgetDayMatches() { if !dayMatches.places.isEmpty { (dayMatches, known) = (DayMatches(), []) } }
 
   /// The plans of a statement that is made from this one, and has no other words.

@@ -9,7 +9,7 @@ package enum JSONDisplay {
     return writer.text
   }
 
-  /// The same where no error can be thrown. A value that cannot be written becomes a string with the reason.
+  /// The JSON text of a value, for callers that cannot throw. If it cannot be written, a string gives the reason.
   package static func valueOrReason(_ value: borrowing Cell) -> String {
     do { return try JSONDisplay.value(value) } catch {
       var writer = JSONWriter()

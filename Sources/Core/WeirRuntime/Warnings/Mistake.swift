@@ -44,7 +44,7 @@ extension Lowerer {
     return GuardNode(node, refusing: mistake)
   }
 
-  /// The same for a statement.
+  /// Refuses a mistake in a statement, at once or when the statement runs.
   package func refusing(_ mistake: Mistake?, _ action: Action, _ scope: Scope) -> Action {
     guard let mistake else { return action }
     let failure: Node = refusing(mistake, ConstantNode(.void, span: mistake.span), scope)

@@ -65,7 +65,7 @@ extension ElementChain {
     return make(operation, leftChain, rightChain)
   }
 
-  /// The same chain, whose last operator calls `handler`.
+  /// A copy of the chain whose last operator calls `handler` on an overflow.
   package func onOverflow(_ handler: @escaping OverflowHandler) -> ElementChain {
     guard case .operation(let operation, let left, let right, _) = step else { return self }
     return ElementChain(.operation(operation, left, right, onOverflow: handler), type, count: count, shape)
