@@ -291,7 +291,7 @@ extension Site {
   /// Whether the data directory has accounts that this site has not loaded. A file that cannot be read may have some.
   package var hasUnloadedAccounts: Bool {
     let file = AccountFile(besides: databases)
-    return !users.isDurable && (try? host.disk.exists(file.path)) == true && (try? file.read())?.hasUsers != false
+    return !users.isDurable && (try? host.disk.exists(file.path)) != false && (try? file.read())?.hasUsers != false
   }
 }
 
