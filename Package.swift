@@ -3,9 +3,9 @@ import PackageDescription
 
 // MARK: Kinds of build
 
-/// One file that runs on any Linux of the same processor: see `.ci/release`. Only the linking of the command differs.
+/// One file that runs on any Linux of the same processor: see `scripts/release`. Only the command's linking differs.
 let isStatic: Bool = Context.environment["WEIR_STATIC"] != nil
-/// The library of the wheel, which needs neither Swift nor libedit: see `.ci/wheel`. Only its linking is new.
+/// The library of the wheel, which needs neither Swift nor libedit: see `scripts/wheel`. Only its linking is new.
 let isShared: Bool = Context.environment["WEIR_SHARED"] != nil
 /// Lets the thread sanitizer see how threads wait for each other: see `.ci/sanitize`.
 let showsMutexes: Bool = Context.environment["WEIR_SANITIZE"] == "thread"
@@ -13,7 +13,7 @@ let showsMutexes: Bool = Context.environment["WEIR_SANITIZE"] == "thread"
 let isFuzzed: Bool = Context.environment["WEIR_FUZZ"] != nil
 /// The index store for the test targets, in a build where no other target writes an index: see `.ci/compile`.
 let testIndex: String? = Context.environment["WEIR_TEST_INDEX"]
-/// Limits the package to these targets and their dependencies: see `.ci/test`.
+/// Limits the package to these targets and their dependencies: see `scripts/test`.
 let selection: [String]? = Context.environment["WEIR_TARGETS"]?.split(separator: " ").map(String.init)
 
 // MARK: Kinds of optimisation

@@ -24,7 +24,7 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           .ci/install strip:binutils
           mkdir dist
-          .ci/release "dist/weir-linux-$(uname -m)"
+          scripts/release "dist/weir-linux-$(uname -m)"
           cp .build/weirdb-*.whl dist
       - uses: actions/upload-artifact@v4
         with:

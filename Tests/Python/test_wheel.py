@@ -1,4 +1,4 @@
-"""The wheel that `.ci/wheel` has made, installed in a new environment and used outside the checkout."""
+"""The wheel that `scripts/wheel` has made, installed in a new environment and used outside the checkout."""
 
 import os
 import platform
@@ -21,7 +21,7 @@ SYSTEM_LIBRARIES = {"libc", "libm", "libgcc_s", "libstdc++", "libz", "ld-linux-x
 @pytest.fixture(scope="module")
 def wheel():
     wheels = list((ROOT / ".build").glob("weirdb-*.whl"))
-    assert len(wheels) == 1, "run .ci/wheel first"
+    assert len(wheels) == 1, "run scripts/wheel first"
     return wheels[0]
 
 

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Divides the cases of a serial test among several processes, which `.ci/test` starts with one empty directory in
+/// Divides the cases of a serial test among several processes, which `scripts/test` starts with one empty directory in
 /// `WEIR_CLAIMS`. The first process to reach a case runs it.
 package enum SharedCases {
   private static let directory: String? = getenv("WEIR_CLAIMS").map { String(cString: $0) }

@@ -9,7 +9,9 @@ struct PageRun {
   /// Printed after each block of a session, to cut the session's output into that of its blocks.
   private static let separator = "-- end of block --"
   /// The commands of `sh` blocks build or measure, so the test cannot run them.
-  private static let unrunCommands = ["swift ", ".ci/", "WEIR_", "export PATH=", "weir-bench ", "pip install "]
+  private static let unrunCommands = [
+    "swift ", "scripts/", ".ci/", "WEIR_", "export PATH=", "weir-bench ", "pip install ", "sudo apt-get install ",
+  ]
 
   /// - Throws: `PageError` for a block that cannot be checked, and for a session that fails.
   init(_ parts: [PagePart], in shell: ScratchShell) throws {

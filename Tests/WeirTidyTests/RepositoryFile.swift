@@ -22,7 +22,7 @@ struct RepositoryFile: Sendable, CustomTestStringConvertible {
 }
 
 extension RepositoryFile {
-  private static let directories = [".ci", "Sources", "Tests", "bench", "docs", "examples", "grammar"]
+  private static let directories = [".ci", "Sources", "Tests", "bench", "docs", "examples", "grammar", "scripts"]
   private static let endings = [
     ".swift", ".c", ".h", ".dos", ".ebnf", ".md", ".txt", ".modulemap", ".py", ".sh", "/run",
   ]
@@ -40,7 +40,8 @@ extension RepositoryFile {
       for name in (try? disk.list(root + "/" + directory)) ?? [] where name != ".build" {
         let path = directory + "/" + name
         let isDirectory = (try? disk.status(of: root + "/" + path))??.kind == .directory
-        if isDirectory { addAll(under: path) } else if endings.contains(where: path.hasSuffix) { add(path) }
+        let isText: Bool = directory == "scripts" || endings.contains(where: path.hasSuffix)
+        if isDirectory { addAll(under: path) } else if isText { add(path) }
       }
     }
     for name in (try? disk.list(root)) ?? [] where name.hasSuffix(".md") || name.hasSuffix(".swift") { add(name) }

@@ -1,5 +1,5 @@
 # Checks and tests a project of Weir scripts on GitHub. Copy this file to .github/workflows/weir.yml.
-# The repository variable WEIR_URL is the address of the static binary that Weir's `.ci/release` makes.
+# The repository variable WEIR_URL is the address of the static binary that Weir's `scripts/release` makes.
 name: weir
 
 on: [push, pull_request]

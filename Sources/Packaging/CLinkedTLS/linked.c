@@ -1,4 +1,4 @@
-// Links OpenSSL into the single file of `.ci/release`, which cannot load a library.
+// Links OpenSSL into the single file of `scripts/release`, which cannot load a library.
 #include "../../Server/CTLS/functions.h"
 
 #define WEIR_TLS_ADDRESS(name) name,

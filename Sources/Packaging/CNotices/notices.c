@@ -1,4 +1,4 @@
-// The licences of all that is linked into the single file of `.ci/release`, for `weir --licenses`.
+// The licences of all that is linked into the single file of `scripts/release`, for `weir --licenses`.
 #include "../../Command/CManual/include/CManual.h"
 
 #pragma clang diagnostic ignored "-Wc23-extensions"

@@ -8,6 +8,6 @@ package enum Build {
 
   /// The notice beside a measured time, and at the start of a prompt or a server; nil in an optimised build.
   package static var notice: String? {
-    isOptimised ? nil : "this build is not optimised, and runs many times slower than the one of `.ci/build`"
+    isOptimised ? nil : "this build is not optimised, and runs many times slower than the one of `scripts/install`"
   }
 }

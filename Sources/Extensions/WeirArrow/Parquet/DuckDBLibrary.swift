@@ -88,7 +88,7 @@ package final class DuckDBLibrary: Sendable {
     throw KernelError(
       .unsupported,
       "needs DuckDB's library" + (reasons.isEmpty ? "" : " (\(reasons.joined(separator: "; ")))")
-        + ": install the wheel that `.ci/wheel` builds, then run `pip install 'weirdb[parquet]'` and use that `weir`"
+        + ": install the wheel of `scripts/wheel`, then run `pip install 'weirdb[parquet]'` and use that `weir`"
         + otherWay)
   }
 
