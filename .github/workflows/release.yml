@@ -22,7 +22,6 @@ jobs:
       - name: Build
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/install strip:binutils
           mkdir dist
           scripts/release "dist/weir-linux-$(uname -m)"
           cp .build/weirdb-*.whl dist

@@ -6,6 +6,9 @@
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
 static const WeirManualPage pages[] = {
+  {"installation", (const unsigned char[]){
+#embed "../../../docs/installation.md" suffix(, 0)
+  }},
   {"start", (const unsigned char[]){
 #embed "../../../docs/start.md" suffix(, 0)
   }},
