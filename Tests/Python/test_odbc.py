@@ -98,6 +98,7 @@ def test_jobs_share_a_connection(database, tmp_path):
         ('odbc::query(c, "select 1", , , t -> odbc::query(c, "select 2"))', "second connection"),
         ("odbc::append(c, table([complex(1, 2)] as z), `t)", "no type for the column `z`"),
         ('odbc::query("Driver=./missing.so;PWD=sesame", "select 1")', "PWD=******"),
+        ('odbc::connect("Driver=Missing")', "such as libsqliteodbc"),
         ('loop(odbc::connect, take("Driver=SQLite3;Database=a.db", 256))', "256 connections"),
         ("mysql::showTables(c)", "a connection of `mysql::connect`"),
     ],

@@ -36,7 +36,7 @@ static void load(void) {
 #define WEIR_TLS_LOAD(name) is_complete = is_complete && (ssl.name = (__typeof__(name) *)dlsym(library, #name));
     WEIR_TLS_FUNCTIONS(WEIR_TLS_LOAD)
     if (!is_complete) {
-      snprintf(load_failure.text, sizeof load_failure.text, "TLS needs OpenSSL 3: %s", dlerror());
+      snprintf(load_failure.text, sizeof load_failure.text, "TLS needs OpenSSL 3 (package libssl3): %s", dlerror());
       return;
     }
   }

@@ -13,7 +13,7 @@ struct SystemLibrary {
     guard DynamicLibrary.isSupported else {
       throw KernelError(
         .unsupported, "this statically linked `weir` cannot load \(files[0])",
-        hint: "use the `weir` of `pip install weirdb`, and install the package \(package)")
+        hint: "use the `weir` of `scripts/install` or of the wheel, and install the package \(package)")
     }
     var reasons: [String] = []
     for file in variable.flatMap({ SystemProcess.environment($0) }).map({ [$0] }) ?? files {

@@ -108,7 +108,14 @@ final class ODBCLibrary: Sendable {
     let line: String = message.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     throw KernelError(
       .io, line.isEmpty ? "the driver has failed without a message" : "\(line) (SQLSTATE \(state))",
-      hint: state == "IM002" ? "name a source of odbc.ini with `DSN=`, or an installed driver with `Driver=`" : nil)
+      hint: Self.hint(for: state, line))
+  }
+
+  /// Advice for a connection string without a usable driver. unixODBC has no SQLSTATE of its own for a missing one.
+  private static func hint(for state: String, _ message: String) -> String? {
+    if state == "IM002" { return "name a source of odbc.ini with `DSN=`, or an installed driver with `Driver=`" }
+    guard message.hasPrefix("[unixODBC][Driver Manager]Can't open lib") else { return nil }
+    return "install the package of the driver, such as libsqliteodbc, odbc-postgresql or odbc-mariadb"
   }
 
   /// The SQLSTATE, the message and the database's own code of the last failed call on a handle.
