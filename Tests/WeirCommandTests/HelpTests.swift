@@ -12,6 +12,25 @@ import WeirHost
     return try sandbox.run("weir < input")
   }
 
+  @Test func theShellGetsTheAnswersOfThePrompt() throws {
+    let sandbox = try Sandbox()
+    let function: String = try output(".help mavg")
+    #expect(function.hasPrefix("mavg("))
+    #expect(try sandbox.run("weir help mavg") == function)
+    #expect(try sandbox.run("weir -c '.help mavg'") == function)
+    #expect(try sandbox.run("weir help context by") == output(".help context by"))
+    #expect(try sandbox.run("weir manual testing#simulated-time") == output(".manual testing#simulated-time"))
+    #expect(try sandbox.run("weir help mavgg 2>&1; echo $?").hasSuffix("did you mean `mavg`?\n1\n"))
+  }
+
+  @Test func theShellExplainsCommandsToo() throws {
+    let sandbox = try Sandbox()
+    #expect(try sandbox.run("weir help") == helpText)
+    #expect(try sandbox.run("weir help serve") == sandbox.run("weir serve --help"))
+    let both: String = try sandbox.run("weir help backup")
+    #expect(try both.hasPrefix(sandbox.run("weir backup --help")) && both.hasSuffix(output(".help backup")))
+  }
+
   @Test func knowsTheWordsOfBothDialects() throws {
     let words = [
       "create database", "CREATE  STABLE", "stable", "tags", "tbname", "_wstart", "partition by", "fill", "watermark",

@@ -16,6 +16,7 @@ package let helpText: String = """
     weir                 open the prompt, where .search WORDS searches the manual
     weir FILE            run a script; - reads it from standard input
     weir -c SCRIPT       run the script given as an argument
+    weir help NAME       explain a function, a clause or a command
     weir example         list the example scripts
     weir ui              start the web console
     weir test PATH...    run tests

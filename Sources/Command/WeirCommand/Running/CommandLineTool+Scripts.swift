@@ -14,7 +14,9 @@ extension CommandLineTool {
     }
     let engine = inTime(of: unit).engine(of: source, arguments: arguments, text: unit.text)
     if let failure = startCluster(on: engine) { return failure }
-    if source == .standardInput || settings.clusterPath != nil, DotCommand.stands(in: unit.text) {
+    // No script begins with a dot command, so `-c '.search WORDS'` has only one meaning.
+    let takesCommands: Bool = source == .standardInput || settings.clusterPath != nil || unit.text.hasPrefix(".")
+    if takesCommands, DotCommand.stands(in: unit.text) {
       return runEntries(of: unit, on: engine)
     }
     let view = settings.view

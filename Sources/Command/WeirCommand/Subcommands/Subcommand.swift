@@ -18,8 +18,10 @@ struct Subcommand: Sendable {
 
   /// The extensions of the command, in the order of `--help-all`. To add one, add it here.
   private static var extensions: [Extension<Subcommand>] {
-    [examples, console, testing, serving, backups, [copying], editing, remote, flink, [datax], search, [simulation]]
-      .map { Extension(subcommands: $0) }
+    [
+      documentation, examples, console, testing, serving, backups, [copying], editing, remote, flink, [datax], search,
+      [simulation],
+    ].map { Extension(subcommands: $0) }
   }
 
   static let all = extensions.flatMap(\.subcommands)

@@ -20,6 +20,7 @@ extension FunctionSearch {
     ),
     ("csv tsv excel xlsx json jsonl gzip file load save", "loadText saveText"),
     ("standard deviation", "std"),
+    ("wide long melt", "unpivot"),
     ("list child tables", "show"),
     ("delete", "dropTable dropDatabase dropPartition"),
     ("replace placeholder sentinel value null", "nullIf nullFill"),
