@@ -11,8 +11,6 @@ extra_css:
   - tables.css
 plugins:
   - search
-markdown_extensions:
-  - attr_list
 hooks:
   - mkdocs_hooks.py
 validation:

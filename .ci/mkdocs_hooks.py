@@ -1,11 +1,9 @@
 """Lets MkDocs build the site from pages that are written to be read in the repository.
 
 The navigation comes from the table of contents, `docs/README.md`. A file outside `docs/` that a page links to becomes
-a page of the site. The markers of the documentation tests are removed from code fences. An address that is listed in
-`mkdocs-moved.txt` leads on to its new page.
+a page of the site. The markers of the documentation tests are removed from code fences.
 """
 
-import functools
 import os
 import re
 from pathlib import Path
@@ -14,17 +12,6 @@ from mkdocs.structure.files import File, InclusionLevel
 
 ROOT = Path(__file__).resolve().parents[1]
 DOCS = ROOT / "docs"
-MOVED = ROOT / ".ci/mkdocs-moved.txt"
-# Follows the hidden link for the address's anchor. A page that has moved as a whole also has a default link.
-REDIRECT = """<script>
-function followMove() {
-  const link = document.getElementById("moved:" + location.hash.slice(1)) || document.querySelector("a.moved-page");
-  if (link) location.replace(link.href);
-}
-addEventListener("hashchange", followMove);
-followMove();
-</script>
-"""
 # The theme does not wrap the text of table cells.
 TABLE_STYLE = ".rst-content table.docutils td { white-space: normal; vertical-align: top; }\n"
 # Matches code as well, so that a link inside code is left alone.
@@ -49,37 +36,9 @@ def on_config(config):
     config.nav = [{"Contents": "README.md"}] + [{title: pages} for title, pages in sections.items()]
 
 
-@functools.cache
-def moves() -> dict[str, dict[str, str]]:
-    """Returns the new addresses, relative to the old page, by that page and its anchor (empty for a whole page)."""
-    found: dict[str, dict[str, str]] = {}
-    for line in MOVED.read_text().splitlines():
-        if not line.startswith("#"):
-            old, new = line.split()
-            page, _, anchor = old.partition("#")
-            found.setdefault(page, {})[anchor] = "../" * page.count("/") + new
-    # The index of the functions once had their descriptions too.
-    index: str = (DOCS / "reference.md").read_text()
-    for link, anchor in re.findall(r"\]\((functions/[^#]+#([^)]+))\)", index):
-        if not re.search(f"(?im)^## {anchor}$", index):
-            found.setdefault("reference.md", {}).setdefault(anchor, link)
-    return found
-
-
-def redirects(anchors: dict[str, str]) -> str:
-    """Returns the Markdown that leads from moved anchors to their new addresses. MkDocs checks them like all links."""
-    links: list[str] = [f'[moved]({new}){{ id="moved:{old}" hidden="" }}' for old, new in anchors.items() if old]
-    return "\n\n" + "".join(links) + "\n\n" + REDIRECT
-
-
 def on_files(files, config):
     """Adds the style sheet, and the files outside `docs/` that the pages link to, directly or indirectly."""
     files.append(File.generated(config, "tables.css", content=TABLE_STYLE))
-    for name, anchors in moves().items():
-        if "" in anchors:
-            notice = f"# Moved\n\nThis page is now [here]({anchors['']}){{ .moved-page }}."
-            content = with_site_links(notice + redirects(anchors), DOCS / name)
-            files.append(File.generated(config, name, content=content, inclusion=InclusionLevel.NOT_IN_NAV))
     pending = sorted(DOCS.rglob("*.md"))
     seen = set(pending)
     while pending:
@@ -87,8 +46,6 @@ def on_files(files, config):
         text = markdown_of(source)
         if not source.is_relative_to(DOCS):
             content = with_site_links(text, source)
-            if anchors := moves().get(site_path(source)):
-                content += redirects(anchors)
             files.append(
                 File.generated(config, site_path(source), content=content, inclusion=InclusionLevel.NOT_IN_NAV)
             )
@@ -101,8 +58,6 @@ def on_files(files, config):
 
 def on_page_markdown(markdown, page, **_):
     if not page.file.generated_by:
-        if anchors := moves().get(page.file.src_uri):
-            markdown += redirects(anchors)
         markdown = with_site_links(markdown, DOCS / page.file.src_uri)
     # Python-Markdown accepts only the language after an opening fence.
     return re.sub(r"(?m)^(```\w+) .*$", r"\1", markdown)
