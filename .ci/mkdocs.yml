@@ -2,7 +2,6 @@
 site_name: Weir
 docs_dir: ../docs
 site_dir: ../.build/site
-not_in_nav: earlier/
 theme:
   name: readthedocs
   # The theme would load the highlighter from another server.

@@ -133,7 +133,7 @@ import WeirHost
   /// A new page must be added to `Sources/Command/CManual/pages.c`.
   @Test func theExecutableHasEveryPageOfTheManual() throws {
     let (disk, folder) = (LocalDisk(), FilePath.parent(of: #filePath) + "/../../docs")
-    let names: [String] = try ["", "reference/", "earlier/"].flatMap { part in
+    let names: [String] = try ["", "reference/"].flatMap { part in
       try disk.list(folder + "/" + part).map { part + $0 }
     }
     for name in names where name.hasSuffix(".md") && !["reference.md", "README.md"].contains(name) {

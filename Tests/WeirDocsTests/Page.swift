@@ -13,9 +13,7 @@ struct Page: Sendable, CustomTestStringConvertible {
   func lines() throws -> [String] { try Repository.text(of: path).lines }
 
   /// The pages of which only the links are checked.
-  static let outsideTheManual: [Page] = [
-    "CHANGELOG.md", "CONTRIBUTING.md", "docs/earlier/stored.md", "docs/earlier/upgrading.md", "examples/README.md",
-  ].map(Page.init)
+  static let outsideTheManual: [Page] = ["CHANGELOG.md", "CONTRIBUTING.md", "examples/README.md"].map(Page.init)
 
   static func all() throws -> [Page] {
     let names: [String] = try ["docs/", "docs/reference/", "docs/functions/"].flatMap { folder in

@@ -324,11 +324,8 @@ static const WeirManualPage pages[] = {
   {"reference/wide-tables", (const unsigned char[]){
 #embed "../../../docs/reference/wide-tables.md" suffix(, 0)
   }},
-  {"earlier/upgrading", (const unsigned char[]){
-#embed "../../../docs/earlier/upgrading.md" suffix(, 0)
-  }},
-  {"earlier/stored", (const unsigned char[]){
-#embed "../../../docs/earlier/stored.md" suffix(, 0)
+  {"reference/stored", (const unsigned char[]){
+#embed "../../../docs/reference/stored.md" suffix(, 0)
   }},
   {0, 0},
 };

@@ -26,8 +26,7 @@ extension FunctionSearch {
 
   /// Returns the entries that have any term, the best first. A function whose name is the query leads.
   func hits(in functions: [FunctionEntry]) -> [Hit] {
-    let sections: [ManualSection] = ManualSection.all.filter { !$0.page.hasPrefix("earlier/") }
-    let candidates: [Candidate] = (functions.map(candidate) + sections.map(candidate)).filter { !$0.isEmpty }
+    let candidates: [Candidate] = (functions.map(candidate) + ManualSection.all.map(candidate)).filter { !$0.isEmpty }
     let rarities: [Double] = terms.indices.map { term in
       let count: Int = candidates.count { $0[0].evidence.terms[term] > 0 }
       return 1 / Double(count + 20).squareRoot().squareRoot()
