@@ -9,7 +9,6 @@ from pathlib import Path
 from play import CANNOT, NEEDS, RIGHT, STATES, STOPS, UNCHECKED
 
 ROOT = Path(__file__).resolve().parents[2]
-ASSERTS = "The recipe asserts results"
 
 
 @dataclass
@@ -21,14 +20,13 @@ class Row:
     compared: int
     percent: int
     changes: list[str]
-    has_assertions: bool
 
     @staticmethod
     def parse(line: str) -> "Row":
         name, state, compared, share, changes = (cell.strip() for cell in line.split("|")[1:6])
         known: str = next(known for known in STATES if state.startswith(known))
         percent: int = int(share.removesuffix(" %") or 0)
-        return Row(name, known, int(compared or 0), percent, re.findall(r"\w+", changes), ASSERTS in line)
+        return Row(name, known, int(compared or 0), percent, re.findall(r"\w+", changes))
 
 
 def summary(rows: list[Row]) -> str:
@@ -41,8 +39,6 @@ def figures(rows: list[Row]) -> dict[Path, dict[str, int]]:
     states: collections.Counter[str] = collections.Counter(row.state for row in rows)
     ending: list[Row] = [row for row in rows if row.state in (RIGHT, UNCHECKED)]
     unchanged: int = sum(not row.changes for row in ending)
-    edited: int = sum("mend" in row.changes or "skip" in row.changes for row in ending)
-    nearly_whole: int = sum(row.percent >= 90 for row in ending)
     readme: dict[str, int] = {
         "Of # of [DolphinDB's tutorials": len(rows) - states[CANNOT],
         ", # run unchanged": unchanged,
@@ -55,13 +51,7 @@ def figures(rows: list[Row]) -> dict[Path, dict[str, int]]:
         "or a different result | # |": states[STOPS],
         "does not apply to Weir | # |": states[CANNOT],
         "Of the # that run to their end": len(ending),
-        "| none | # |": unchanged,
-        "blocks were skipped | # |": edited,
-        "difference is accepted | # |": len(ending) - unchanged - edited,
-        "In # of them, at least nine tenths": nearly_whole,
-        "and in # less than half": sum(row.percent < 50 for row in ending),
-        "For # of those without results": sum(row.has_assertions and row.state == UNCHECKED for row in ending),
-        "results agree, # have an accepted": sum("excuse" in row.changes and row.state == RIGHT for row in ending),
+        "their end, # run unchanged": unchanged,
     }
     return {ROOT / "README.md": readme, ROOT / "docs/dolphindb.md": manual}
 

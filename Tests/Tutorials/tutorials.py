@@ -92,7 +92,7 @@ def row(tutorial: Tutorial, outcome: Outcome) -> str:
         notes += [f"{verb} {numbers}: {reason}" for numbers, reason in recipe.get(key, {}).items()]
     notes += [f"Mended: {reason}" for reason in dict.fromkeys(mend[2] for mend in recipe.get("mend", []))]
     notes += ["Smaller data"] if "shrink" in recipe else []
-    notes += [counts.ASSERTS] if re.search(r"\bassert\b", lines.own_script(recipe)) else []
+    notes += ["The recipe asserts results"] if re.search(r"\bassert\b", lines.own_script(recipe)) else []
     state: str = f"needs {recipe['needs']}" if outcome.state == NEEDS else outcome.state
     text: str = " ".join(note.replace("|", "\\|") + "." for note in notes)
     share: str = "" if outcome.state == CANNOT else f"{math.floor(100 * lines.share_played(tutorial))} %"
