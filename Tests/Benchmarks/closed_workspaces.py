@@ -16,6 +16,7 @@ from multiprocessing import get_context
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "Python"))
+sys.path.insert(0, str(Path(__file__).parents[1] / "Python/embedding"))
 
 import weir
 from test_package_closing import BURST, FEED, KINDS, SERIES, SETUP

@@ -42,7 +42,7 @@ struct PageRun {
     case "console":
       try finishSession()
       try setOutput(at: index, to: transcript(lines, lastFails: words.contains("fails")))
-    // Tests/Python/test_package_manual.py runs these.
+    // Tests/Python/embedding/test_package_manual.py runs these.
     case "pycon": break
     case "swift": try Self.requireCompiled(lines)
     case "sh" where lines.allSatisfy({ line in Self.unrunCommands.contains(where: line.hasPrefix) }): break

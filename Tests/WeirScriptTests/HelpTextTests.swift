@@ -5,7 +5,7 @@ import WeirHost
 import WeirRuntime
 import WeirSeries
 
-/// The help texts as the library parses them. `Tests/Python/test_help_texts.py` checks the files themselves.
+/// The help texts as the library parses them. `Tests/Python/manual/test_help_texts.py` checks the files themselves.
 @Suite struct HelpTextTests {
   /// A new file must be added to `Sources/Libraries/CWeir/topics.c`.
   @Test func theLibraryHasEveryTopic() throws {

@@ -8,7 +8,8 @@ import WeirFoundation
   import Foundation
 #endif
 
-/// Edge values through parameters, appends and results. `Tests/Python/test_round_trip.py` has the other ways.
+/// Edge values through parameters, appends and results.
+/// `Tests/Python/timeseries/test_round_trip.py` has the other ways.
 @Suite struct RoundTripTests {
   static let zones = ["UTC", "Asia/Shanghai", "Europe/Berlin"]
   /// Berlin's clocks skip an hour at the first of these instants, and repeat one at the second.

@@ -14,7 +14,7 @@ ROOT = Path(__file__).parents[3]
 # `.ci/slow` runs these folders, which need other programs.
 SLOW = {"Tests/Console", "Tests/Dask", "Tests/Flink", "Tests/S3"}
 # The files that cannot run on the unoptimised build, each with its reason.
-ONLY_OPTIMISED = {"Tests/Python/test_wheel.py": "it installs the wheel"}
+ONLY_OPTIMISED = {"Tests/Python/embedding/test_wheel.py": "it installs the wheel"}
 
 
 def collected(*command):

@@ -1,4 +1,4 @@
-"""Writes the sample: `PYTHONPATH=../../Python WEIR_BINARY=… python write.py` in this folder."""
+"""Writes the sample: `PYTHONPATH=../../Python:../../Python/serving WEIR_BINARY=… python write.py` in this folder."""
 
 import signal
 import subprocess

@@ -2,8 +2,8 @@ import WeirRuntime
 
 /// Parses a file of `Sources/Libraries/CWeir/Topics`.
 ///
-/// The parser reports no errors, because the files are part of the program: `Tests/Python/test_help_texts.py` rejects
-/// a malformed one.
+/// The parser reports no errors, because the files are part of the program:
+/// `Tests/Python/manual/test_help_texts.py` rejects a malformed one.
 package struct HelpParser {
   /// The part of an entry that the next line of text continues.
   private enum Block {
