@@ -164,8 +164,8 @@ var targets: [Target] = [
   module(
     "WeirGraphs", in: "Streaming", hot + compact,
     imports: [
-      "WeirStreams", "WeirAdmin", "WeirRunning", "WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables",
-      "WeirHost",
+      "WeirStreams", "WeirAdmin", "WeirQueries", "WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables",
+      "WeirHost", "WeirRunning",
     ]),
   module("WeirRaft", in: "Streaming", hot, imports: ["WeirLog", "WeirHost"]),
   module(

@@ -1,4 +1,4 @@
-import WeirRunning
+import WeirQueries
 import WeirRuntime
 import WeirStreams
 import WeirTables

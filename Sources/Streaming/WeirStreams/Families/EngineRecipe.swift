@@ -1,6 +1,6 @@
 import Synchronization
 import WeirHost
-import WeirRunning
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables

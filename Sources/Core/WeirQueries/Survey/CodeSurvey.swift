@@ -9,43 +9,11 @@ import WeirTables
 ///     let engines = survey.strings.filter(board.contains)
 ///
 /// It follows calls, fixed arguments and captured values, and notes for each variable where its value may come from.
-/// A built-in mixes the rows that it gets, unless its declaration says otherwise.
+/// A built-in mixes the rows that it gets, unless its declaration says otherwise. The planner, the engines and the
+/// stream graphs all learn about script functions from it.
 package final class CodeSurvey {
-  /// The possible origins of a value. A constant, a fixed argument and a captured value have none.
-  package struct Traits: OptionSet, Hashable {
-    package let rawValue: Int
-
-    package init(rawValue: Int) { self.rawValue = rawValue }
-
-    package static let computed: Traits = Traits(rawValue: 1)
-    static let batch: Traits = Traits(rawValue: 2)
-    /// It is not known to have the order of the batch.
-    package static let rearranged: Traits = Traits(rawValue: 4)
-    /// It is sorted or grouped.
-    package static let reordered: Traits = Traits(rawValue: 8)
-    /// A row of it depends on the other rows of the batch.
-    package static let aggregated: Traits = Traits(rawValue: 16)
-    /// It is the size of the batch, which is harmless as the length of a vector.
-    package static let counted: Traits = Traits(rawValue: 32)
-    /// It depends on the clock or on random numbers.
-    package static let volatile: Traits = Traits(rawValue: 64)
-    /// It has the row numbers of the batch, which are harmless as the range of a loop.
-    package static let numbered: Traits = Traits(rawValue: 128)
-
-    /// It is not known to have a list for each row, so an index may pick a row.
-    static let flat: Traits = Traits(rawValue: 256)
-
-    /// The batch that a function gets.
-    package static let rows: Traits = [.computed, .batch, .flat]
-    /// A column of the batch that is an array vector.
-    static let lists: Traits = [.computed, .batch]
-
-    /// The traits of a range whose bounds have these.
-    var ofRange: Traits { contains(.counted) ? subtracting(.counted).union(.numbered) : self }
-  }
-
   /// A call that is meant to see several rows.
-  enum Combination {
+  package enum Combination {
     /// A function defined with `defg`.
     case aggregate(Function)
     case builtin(String, caller: String)
@@ -54,9 +22,21 @@ package final class CodeSurvey {
   let session: SessionContext
   /// The traits of the arguments of a function that is used as a value, as in `each(f, x)`.
   let indirect: Traits
-  /// Whether rows get only into operations that take them one by one.
-  private(set) var isRowwise: Bool = true
-  private(set) var combination: Combination?
+  /// Whether rows get into an operation that takes them as a whole, apart from the `anchors`.
+  private(set) var takesWholes: Bool = false
+  /// The calls on rows that count from the least value of their input, unless their other arguments fix the origin.
+  private(set) var anchors: [(declaration: Builtin, arguments: [Traits], literals: [Expression?])] = []
+  package private(set) var combination: Combination?
+  /// Whether a second call certainly has the same result, and no call has a side effect.
+  var isImmutable: Bool = true
+  /// Whether it has a query, a lambda or a costly call that reads no rows, which each part of a batch would repeat.
+  var isCostly: Bool = false
+  /// The traits of the operands that are matched with the rows by position.
+  private(set) var matched: Traits = []
+  /// The traits of the values that a built-in such as `each` may call.
+  private(set) var called: Traits = []
+  /// The arguments that are indexed by a column, and whether its values are integers.
+  var lookups: [(container: Traits, takesVector: Bool)] = []
   /// The name of the function that is being visited.
   private var caller: String = ""
   /// The names that are neither variables nor functions, and so may be shared tables.
@@ -82,7 +62,7 @@ package final class CodeSurvey {
   /// The most combinations of arguments for which one function is visited.
   private static let visitsMax: Int = 32
   /// These return the object that their argument stands for.
-  private static let lookups: Set<String> = [
+  private static let finders: Set<String> = [
     "getStreamEngine", "getLeftStream", "getRightStream", "funcByName", "objByName",
   ]
 
@@ -90,6 +70,9 @@ package final class CodeSurvey {
     self.session = session
     self.indirect = indirect
   }
+
+  /// Whether rows get only into operations that take them one by one.
+  package var isRowwise: Bool { !takesWholes && anchors.isEmpty }
 
   /// The texts of the script functions that it has reached, without comments and layout.
   package var definitions: [(name: String, text: String)] {
@@ -103,16 +86,18 @@ package final class CodeSurvey {
   @discardableResult @inline(never)
   package func add(_ value: borrowing Cell) -> Traits {
     if let text = value.stringValue { return add(string: text) }
-    if let function = value.function { return call(function, with: [indirect.union(.rows)]).subtracting(.rows) }
+    if let function = value.function {
+      return call(function, with: [indirect.union(.rows)]).subtracting(.rows).union(.shaped)
+    }
+    var traits: Traits = value.isScalar ? [] : [.shaped, .unseen]
     guard value.isHeap, hasRoom, objects.updateValue(EmbeddedValue(value.copy()), forKey: value.bits) == nil else {
-      return []
+      return traits
     }
     if value.rowTarget != nil { targets.append(EmbeddedValue(value.copy())) }
-    var traits: Traits = []
     if let code = value.code {
       for item in code.items { traits.formUnion(add(item.expression, code.variables)) }
     } else if let instance = value.heapKind == .instance ? value.object as? InstanceObject : nil {
-      traits = add(instance)
+      traits.formUnion(add(instance))
     }
     // A dictionary that cannot be read holds nothing that the function could reach.
     let isMixed: Bool = value.dictionary.map { $0.valueType == .any && $0.count <= Self.membersMax } ?? false
@@ -151,6 +136,7 @@ package final class CodeSurvey {
   var hasRoom: Bool {
     guard (try? NestingLimit.checkStack()) == nil else { return true }
     computesNames = true
+    isImmutable = false
     return false
   }
 
@@ -160,14 +146,18 @@ package final class CodeSurvey {
   /// - Parameters:
   ///   - arguments: in the order of the parameters. Missing ones count as computed.
   ///   - columns: the traits of the columns, for a call in a query.
+  ///   - literals: the arguments that are written as constants.
   @discardableResult @inline(never)
-  package func call(_ function: Function, with arguments: [Traits], columns: Traits? = nil) -> Traits {
-    let unknown: Traits = arguments.reduce([.computed, .rearranged]) { $0.union($1) }
+  package func call(
+    _ function: Function, with arguments: [Traits], columns: Traits? = nil, literals: [Expression?] = []
+  ) -> Traits {
+    let unknown: Traits = arguments.reduce([.unknown, .rearranged]) { $0.union($1) }
     guard hasRoom else { return unknown }
     if !(function is ScriptFunction || function is BuiltinFunction) { noteWhole(unknown) }
+    if function.changesArguments { isImmutable = false }
     switch function {
     case let script as ScriptFunction: return call(script, arguments)
-    case let builtin as BuiltinFunction: return call(builtin.declaration, arguments, columns)
+    case let builtin as BuiltinFunction: return call(builtin.declaration, arguments, columns, literals)
     case let partial as PartialFunction:
       var open: ArraySlice<Traits> = arguments[...]
       let fixed: [Traits] = partial.boundValues().map {
@@ -175,6 +165,9 @@ package final class CodeSurvey {
       }
       return call(partial.target, with: fixed + open, columns: columns)
     case let composed as ComposedFunction: return call(composed.second, with: [call(composed.first, with: arguments)])
+    default: isImmutable = false
+    }
+    switch function {
     case let template as TemplateFunction: return unknown.union(call(template.base, with: []))
     case let bound as BoundMethod: return unknown.union(add(bound.instance))
     case let type as ClassObject: return type.methods.values.reduce(unknown) { $0.union(call($1, [])) }
@@ -184,14 +177,30 @@ package final class CodeSurvey {
 
   /// Visits a function that is named without a call.
   @discardableResult
-  func mention(_ function: Function) -> Traits {
+  package func mention(_ function: Function) -> Traits {
     noteWhole(indirect)
     let count: Int = function is ScriptFunction ? function.parameters.list.count : 1
-    return call(function, with: Array(repeating: indirect, count: count))
+    // The values that it will get may be functions too.
+    if (function as? BuiltinFunction)?.declaration.callsArguments == true { isImmutable = false }
+    return call(function, with: Array(repeating: indirect, count: count)).union(.shaped)
   }
 
   /// Records an operation that takes a value as a whole.
-  func noteWhole(_ traits: Traits) { if traits.contains(.batch) { isRowwise = false } }
+  func noteWhole(_ traits: Traits) { if traits.contains(.batch) { takesWholes = true } }
+
+  /// Records an operation that takes some operands row by row, and returns the traits of its result.
+  /// - Parameter isChoice: whether the result may be a scalar when the first operand is one.
+  func combine(_ rows: [Traits], wholes: [Traits], isChoice: Bool) -> Traits {
+    let operands: Traits = rows.reduce(.computed) { $0.union($1) }
+    let result: Traits = wholes.reduce(operands) { $0.union($1.subtracting(.forms)) }
+    guard operands.contains(.batch) else { return result }
+    matched.formUnion(operands)
+    let isColumn: Bool = (isChoice ? rows.prefix(1) : rows[...]).contains(where: \.isColumn)
+    return result.subtracting(.forms).union(isColumn ? [] : .single)
+  }
+
+  /// Records the call of a value, such as `f` in `f:E(x)`.
+  func noteCall(of value: Traits) { called.formUnion(value) }
 
   func noteCombination(by name: String) { combination = combination ?? .builtin(name, caller: caller) }
 
@@ -201,7 +210,9 @@ package final class CodeSurvey {
     let parameters: [Parameter] = function.definition.parameters
     let arguments: [Traits] = parameters.indices.map { $0 < given.count ? given[$0] : .computed }
     if let known = calls[key]?.results[arguments] { return known }
-    let guess: Traits = arguments.reduce(.computed) { $0.union($1) }
+    let guess: Traits = arguments.reduce(.unknown) { $0.union($1) }
+    if function.code.body == nil { isImmutable = false }
+    if !guess.contains(.batch) { isCostly = true }
     if function.isAggregate, guess.contains(.batch) { combination = combination ?? .aggregate(function) }
     if function.isAggregate { noteWhole(guess) }
     if let results = calls[key]?.results, results.count >= Self.visitsMax {
@@ -212,8 +223,10 @@ package final class CodeSurvey {
     let outer: String = exchange(&caller, with: function.name)
     defer { caller = outer }
     var walker: SurveyWalker = SurveyWalker(self, code: function.code)
-    for (name, value) in function.capturedValues() { walker.variables[name] = add(value.cell) }
-    for (parameter, traits) in zip(parameters, arguments) { walker.variables[parameter.name.text] = traits }
+    for (name, value) in function.capturedValues() { walker.variables[name] = add(value.cell).asAlternative }
+    for (parameter, traits) in zip(parameters, arguments) {
+      walker.variables[parameter.name.text] = traits.isArgument ? traits : traits.asAlternative
+    }
     var result: Traits = walker.result(of: function.definition)
     for parameter in parameters where parameter.isMutable {
       result.formUnion(walker.variables[parameter.name.text] ?? [])
@@ -222,25 +235,38 @@ package final class CodeSurvey {
     return result
   }
 
-  private func call(_ builtin: Builtin, _ arguments: [Traits], _ columns: Traits?) -> Traits {
+  private func call(
+    _ builtin: Builtin, _ arguments: [Traits], _ columns: Traits?, _ literals: [Expression?]
+  ) -> Traits {
     let name: String = builtin.name
     builtins.insert(name)
-    let isKnown: Bool = arguments.first?.contains(.computed) == false
-    if Self.lookups.contains(name), isKnown { return [] }
-    let picksEngine: Bool = Self.lookups.contains(name) && name != "objByName" || name == "appendForJoin"
-    if picksEngine && !isKnown || name == "runScript" || name == "parseExpr" { computesNames = true }
     var traits: Traits = arguments.reduce(.computed) { $0.union($1) }
+    if builtin.stability != .immutable { isImmutable = false }
+    if builtin.callsArguments { noteCall(of: traits) }
+    if builtin.cost == .costly, !traits.contains(.batch) { isCostly = true }
+    let isKnown: Bool = arguments.first?.contains(.computed) == false
+    if Self.finders.contains(name), isKnown { return [.shaped, .unseen] }
+    let picksEngine: Bool = Self.finders.contains(name) && name != "objByName" || name == "appendForJoin"
+    if picksEngine && !isKnown || name == "runScript" || name == "parseExpr" { computesNames = true }
     if [.clock, .randomNumbers].contains(builtin.outsideInput) { traits.insert(.volatile) }
     if let rows = builtin.rowArguments(of: arguments.count),
       !arguments.indices.contains(where: { arguments[$0].contains(.batch) && !rows.contains($0) })
     {
-      if builtin.mayBeAnchored(argumentCount: arguments.count) { noteWhole(traits) }
-      return builtin.isElementwise ? traits : traits.union(.flat)
+      if traits.contains(.batch), builtin.mayBeAnchored(argumentCount: arguments.count) {
+        anchors.append((builtin, arguments, literals))
+      }
+      let wholes: [Traits] = arguments.indices.filter { !rows.contains($0) }.map { arguments[$0] }
+      var result: Traits = combine(Array(arguments[rows]), wholes: wholes, isChoice: builtin.isChoice)
+      result.formUnion(traits.intersection(.volatile))
+      // Such a function may make a list of a scalar: `split`.
+      if builtin.rowArguments != nil, !result.contains(.batch) { result.insert(.shaped) }
+      return builtin.isElementwise ? result : result.union(.flat)
     }
-    if builtin.takesRows, arguments.contains(.lists) { return traits.union(.flat) }
+    traits.insert(.shaped)
+    if builtin.takesRows, arguments.contains(where: { $0.subtracting(.forms) == .lists }) { return traits.union(.flat) }
     switch builtin.rowUse {
     case .copying: return traits.union(.flat)
-    case .describing: return .computed
+    case .describing: return [.computed, .shaped]
     case .numbering:
       noteWhole(traits)
       return traits.ofRange
@@ -248,13 +274,13 @@ package final class CodeSurvey {
     }
     // `count(*)` names no column.
     guard traits.contains(.batch) || builtin.isAggregate && columns?.contains(.batch) == true else { return traits }
-    isRowwise = false
+    takesWholes = true
     // A rearranged value may be the list of a single row.
     if builtin.isAggregate || builtin.running != nil || builtin.rowUse == .combining && !traits.contains(.rearranged) {
       noteCombination(by: name)
     }
     switch builtin.rowUse {
-    case .counting where columns == nil: return [.computed, .counted]
+    case .counting where columns == nil: return [.computed, .counted, .shaped]
     case .joining where arguments.dropFirst().first?.contains(.batch) == true, .sorting:
       return traits.union([.rearranged, .reordered])
     case .joining, .moving: return traits.union(.rearranged)

@@ -1,4 +1,3 @@
-import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -11,6 +10,8 @@ struct SurveyWalker: TreeWalker {
   var variables: [String: Traits] = [:]
   /// The traits of the columns; nil outside of queries.
   var columns: Traits?
+  /// Finds the functions of an expression that belongs to a query, and not to a script function.
+  var resolve: ((Name) -> Function?)?
   private let survey: CodeSurvey
   private let code: FunctionCode?
   /// The traits of the nodes that were walked.
@@ -28,11 +29,30 @@ struct SurveyWalker: TreeWalker {
   }
 
   mutating func result(of function: FunctionDefinition) -> Traits {
-    for parameter in function.parameters { _ = traits(of: parameter.defaultValue) }
+    for parameter in function.parameters {
+      let form: Traits = traits(of: parameter.defaultValue).intersection(.forms)
+      variables[parameter.name.text]?.formUnion(form)
+    }
+    // The tree of an ambiguous text may not be the one that runs.
+    if function.ambiguity != nil { survey.isImmutable = false }
     let outer: Traits = exchange(&returned, with: [])
-    if case .expression(let body) = function.body { returned = traits(of: body) }
-    if case .block(let body) = function.body { _ = measure { walker in body.forEach { walker.collect(from: $0) } } }
+    switch function.body {
+    case .expression(let body): returned = traits(of: body).asAlternative
+    case .block(let body):
+      _ = measure { walker in body.forEach { walker.collect(from: $0) } }
+      if !Self.leavesFunction(body) { returned.insert(.single) }
+    default: survey.isImmutable = false
+    }
     return exchange(&returned, with: outer)
+  }
+
+  private static func leavesFunction(_ statements: [Statement]) -> Bool {
+    switch statements.last?.kind {
+    case .returnValues, .throwValue: true
+    case .block(let inner): leavesFunction(inner)
+    case .ifElse(let branches, let otherwise?): (branches.map(\.body) + [otherwise]).allSatisfy(leavesFunction)
+    default: false
+    }
   }
 
   private mutating func measure(_ body: (inout SurveyWalker) -> Void) -> Traits {
@@ -48,18 +68,25 @@ struct SurveyWalker: TreeWalker {
     let names: [String] = function.parameters.map(\.name.text)
     let hidden: [Traits] = names.map { variables.updateValue(survey.indirect, forKey: $0) ?? .computed }
     survey.noteWhole(survey.indirect)
-    seen.formUnion(result(of: function).union(.computed))
+    survey.isCostly = true
+    seen.formUnion(result(of: function).union([.computed, .shaped]))
     for (name, traits) in zip(names, hidden) { variables[name] = traits }
     columns = outer
   }
 
   mutating func walk(_ expression: inout Expression) throws {
     guard survey.hasRoom else { return }
+    if case .methodCall(_, let method, _) = expression.kind, survey.session.methodNames.contains(method.text) {
+      survey.isImmutable = false
+    }
     if let call = WrittenCall(expression) { return seen.formUnion(result(of: call.callee, call.arguments)) }
+    if let operands = expression.rowOperands { return seen.formUnion(result(of: operands, in: expression)) }
     switch expression.kind {
     case .constant(.string(let literal)): seen.formUnion(survey.add(string: literal.text))
     case .constant: break
-    case .constants(let constants): for case .string(let literal) in constants { _ = survey.add(string: literal.text) }
+    case .constants(let constants):
+      for case .string(let literal) in constants { _ = survey.add(string: literal.text) }
+      seen.insert(.shaped)
     case .name(let name): seen.formUnion(traits(of: name))
     case .embedded(let value as EmbeddedValue): seen.formUnion(survey.add(value.cell))
     case .partial(let callee, let arguments): seen.formUnion(result(of: callee, arguments, isPartial: true))
@@ -68,7 +95,7 @@ struct SurveyWalker: TreeWalker {
       seen.formUnion(result(of: callee, [Argument(value: target)] + arguments, isPartial: true))
     case .index(let base, let indices): seen.formUnion(element(of: base, at: indices))
     default:
-      let outer: Traits = exchange(&seen, with: .computed)
+      let outer: Traits = exchange(&seen, with: [.computed, .shaped])
       try mapChildren(of: &expression)
       switch expression.kind {
       case .vector, .tuple, .member, .named: break
@@ -78,16 +105,27 @@ struct SurveyWalker: TreeWalker {
       case .over where columns?.contains(.batch) == true:
         survey.noteWhole(.batch)
         seen.insert(.aggregated)
-      case .binary, .quantifiedComparison:
-        guard seen.contains(.batch),
-          expression.rowOperands?.wholes.contains(where: { traits(of: $0).contains(.batch) }) != false
-        else { break }
+      case .binary where seen.contains(.batch):
         survey.noteWhole(seen)
         seen.formUnion([.rearranged, .aggregated])
-      default: if expression.rowOperands == nil { survey.noteWhole(seen) }
+      case .computedMethodCall, .inlineTable:
+        survey.isImmutable = false
+        survey.noteWhole(seen)
+      default: survey.noteWhole(seen)
       }
       seen.formUnion(outer)
     }
+  }
+
+  private mutating func result(
+    of operands: (rows: [Expression], wholes: [Expression]), in expression: Expression
+  ) -> Traits {
+    let rows: [Traits] = operands.rows.map { traits(of: $0) }
+    let wholes: [Traits] = operands.wholes.map { traits(of: $0) }
+    let result: Traits = survey.combine(rows, wholes: wholes, isChoice: expression.isChoice)
+    guard wholes.contains(where: { $0.contains(.batch) }) else { return result }
+    survey.noteWhole(result)
+    return result.union([.rearranged, .aggregated])
   }
 
   private mutating func element(of base: Expression, at indices: [Expression?]) -> Traits {
@@ -105,7 +143,13 @@ struct SurveyWalker: TreeWalker {
       if found.contains(.numbered) { found.insert(.reordered) }
     }
     if case .pair = (indices.first ?? nil)?.kind {} else { found.insert(.flat) }
-    return found.subtracting([.counted, .numbered]).union(.rearranged)
+    found = found.subtracting([.counted, .numbered]).union(.rearranged)
+    let arguments: Traits = container.subtracting(.single)
+    guard indices.count == 1, keys.isColumn, !arguments.isEmpty, arguments.isSubset(of: .arguments) else {
+      return found.union(.shaped)
+    }
+    survey.lookups.append((arguments, indices[0]?.isCalculation == true))
+    return found.subtracting(.forms)
   }
 
   private func traits(of name: Name) -> Traits {
@@ -113,14 +157,18 @@ struct SurveyWalker: TreeWalker {
     // A column hides a built-in of its name.
     if let function = function(named: name), columns == nil || function is ScriptFunction {
       let isLocal: Bool = code?.slots[name.text] != nil
-      return (isLocal ? survey.call(function, with: []) : survey.mention(function)).union(columns ?? [])
+      return (isLocal ? survey.call(function, with: []).union(.shaped) : survey.mention(function)).union(columns ?? [])
     }
     survey.names.insert(name.text)
-    guard let shared = survey.session.shared.value(name.text), shared.table == nil else { return columns ?? .computed }
-    return survey.add(shared).union(columns ?? [])
+    let form: Traits = ReservedConstants.value(name.text) == nil ? [.shaped, .unseen] : []
+    guard let shared = survey.session.shared.value(name.text), shared.table == nil else {
+      return form.union(columns ?? .computed)
+    }
+    return survey.add(shared).union(form).union(columns ?? [])
   }
 
   private func function(named name: Name) -> Function? {
+    if let resolve { return resolve(name) }
     let key: String = (name.modulePath + [name.key]).joined(separator: "::")
     let session: SessionContext = survey.session
     if name.isRoot, let builtin = session.catalog.function(key) {
@@ -140,10 +188,13 @@ struct SurveyWalker: TreeWalker {
     if case .name(let name) = callee.kind, variables[name.text] == nil { known = function(named: name) }
     if case .embedded(let value as EmbeddedValue) = callee.kind { known = value.cell.function }
     var given: [Traits] = []
+    var literals: [Expression?] = []
     for argument in arguments {
       let index: Int = argument.keyword.flatMap { known?.parameters.index(of: $0.text) } ?? given.count
       while given.count <= index { given.append(.computed) }
       given[index] = isPartial && argument.value == nil ? survey.indirect : traits(of: argument.value)
+      while literals.count < given.count { literals.append(nil) }
+      if case .constant = argument.value?.kind { literals[index] = argument.value }
       noteOrigin(argument.value, of: argument.aliases.map(\.text))
     }
     if isPartial {
@@ -159,15 +210,20 @@ struct SurveyWalker: TreeWalker {
       given.append(.aggregated)
     }
     guard let known else {
-      let result: Traits = given.reduce(traits(of: callee).union([.computed, .rearranged])) { $0.union($1) }
+      let function: Traits = traits(of: callee)
+      let result: Traits = given.reduce(function.union([.unknown, .rearranged])) { $0.union($1) }
+      switch callee.kind {
+      case .lambda, .partial, .methodPartial, .template: survey.noteCall(of: function)
+      default: survey.isImmutable = false
+      }
       survey.noteWhole(result)
       return result
     }
     // A further argument gives the direction.
     if ["sortBy!": 2, "isort": 1][known.name] == arguments.count { noteSortKey(arguments.last?.value) }
-    let result: Traits = survey.call(known, with: given, columns: columns)
+    let result: Traits = survey.call(known, with: given, columns: columns, literals: literals)
     if known.changesArguments { change(arguments.first?.value, to: result) }
-    return result
+    return isPartial ? result.union(.shaped) : result
   }
 
   /// The names, members and strings in an expression, in lower case.
@@ -213,6 +269,7 @@ struct SurveyWalker: TreeWalker {
   // MARK: Queries
 
   mutating func walk(_ query: inout SelectStatement) throws {
+    survey.isCostly = true
     for common in query.commonTables { variables[common.name.text] = measure { $0.collect(from: common.query) } }
     let source: Traits = traits(of: query.source)
     var rest: SelectStatement = query
@@ -258,9 +315,11 @@ struct SurveyWalker: TreeWalker {
 
   mutating func walk(_ statement: inout Statement) throws {
     var changed: Expression?
+    if statement.ambiguity != nil { survey.isImmutable = false }
     switch statement.kind {
     case .assignment(let assignment):
-      let value: Traits = traits(of: assignment.value).union(assignment.operation == nil ? [] : .computed)
+      var value: Traits = traits(of: assignment.value).union(assignment.operation == nil ? [] : .computed)
+      if assignment.targets.count > 1 { value.insert(.shaped) }
       for target in assignment.targets {
         guard case .name(let name) = target.kind else {
           change(target, to: value.union(traits(of: target)))
@@ -269,11 +328,14 @@ struct SurveyWalker: TreeWalker {
         noteOrigin(assignment.value, of: [name.text])
         // `total += rows.v[i]` adds up the rows of a loop.
         let isSum: Bool = assignment.operation != nil && value.isSuperset(of: [.batch, .rearranged])
-        variables[name.text, default: []].formUnion(isSum ? value.union(.aggregated) : value)
+        let operands: [Traits] = [variables[name.text] ?? .unknown, value]
+        let new: Traits = assignment.operation == nil ? value : survey.combine(operands, wholes: [], isChoice: false)
+        variables[name.text, default: []].formUnion(new.asAlternative.union(isSum ? .aggregated : []))
       }
       return
     case .returnValues(let values):
-      for value in values { returned.formUnion(traits(of: value)) }
+      for value in values { returned.formUnion(traits(of: value).asAlternative) }
+      if values.count != 1 { returned.insert(.shaped) }
       return
     case .ifElse(let branches, _):
       for branch in branches {
@@ -282,20 +344,23 @@ struct SurveyWalker: TreeWalker {
         returned.formUnion(condition.intersection(.volatile))
       }
     case .forIn(let names, let source, _):
-      let element: Traits = traits(of: source).subtracting(.numbered).union([.computed, .rearranged])
+      let element: Traits = traits(of: source).subtracting(.numbered).union([.computed, .rearranged, .shaped])
       survey.noteWhole(element)
       for name in names { variables[name.text, default: []].formUnion(element) }
       return try walk(loop: &statement)
     case .doWhile(_, let condition):
       try walk(loop: &statement)
       return survey.noteWhole(traits(of: condition))
-    case .constant(_, let value), .alias(_, let value): survey.noteWhole(traits(of: value))
+    case .constant(_, let value), .alias(_, let value):
+      survey.noteWhole(traits(of: value))
+      survey.isImmutable = false
     // The failure of one row would give all rows the result of the handler.
     case .tryCatch: survey.noteWhole(variables.values.reduce([]) { $0.union($1) })
     case .insert(let insert): changed = insert.targets.first?.table
     case .update(let update): changed = update.table
     case .delete(let delete): changed = delete.table
-    default: break
+    case .expression, .block, .throwValue, .breakLoop, .continueLoop: break
+    default: survey.isImmutable = false
     }
     guard let changed else { return try mapChildren(of: &statement) }
     let table: Traits = traits(of: changed).union(.computed)
@@ -318,6 +383,7 @@ struct SurveyWalker: TreeWalker {
   /// Notes a change in place. The value may be a shared variable, through which later results see it.
   private mutating func change(_ target: Expression?, to traits: Traits) {
     survey.mutates = true
+    survey.isImmutable = false
     survey.noteWhole(traits)
     returned.formUnion(traits.intersection(.volatile))
     switch target?.kind {
