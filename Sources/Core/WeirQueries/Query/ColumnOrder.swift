@@ -14,16 +14,24 @@ extension SessionContext {
   ) throws {
     guard let (name, target) = Self.misplacedColumn(of: names, in: targetNames) else { return }
     let text = "the column `\(name)` goes into `\(target)`, because columns are matched by position"
-    let (own, wanted) = (names.map { $0.lowercased() }, targetNames.map { $0.lowercased() })
-    let pairs = Set(zip(own, wanted).map { [$0, $1] })
-    let isSwapped = pairs.contains { $0[0] != $0[1] && !Self.isGenerated($0[0]) && pairs.contains([$0[1], $0[0]]) }
-    guard isSwapped || Set(own) == Set(wanted), !isListed, !Loss.isTolerated else {
+    guard Self.swappedColumn(of: names, in: targetNames) != nil, !isListed, !Loss.isTolerated else {
       return try warn(.columnOrder, at: span, text, hint: hint)
     }
     throw ScriptError(KernelError(refusing: .columnOrder, text, spelling: hint), at: span)
   }
 
-  /// The first such column, and the one that it goes into.
+  /// A misplaced column and its target, if two columns have each other's names, or all names come in another order.
+  package static func swappedColumn(of names: [String], in targets: [String]) -> (String, String)? {
+    guard let misplaced = misplacedColumn(of: names, in: targets) else { return nil }
+    let pairs: [[String]] = zip(names, targets).map { [$0.lowercased(), $1.lowercased()] }
+    let moves: Set<[String]> = Set(pairs.filter { $0[0] != $0[1] })
+    if let index = pairs.firstIndex(where: { !isGenerated($0[0]) && moves.contains([$0[1], $0[0]]) }) {
+      return (names[index], targets[index])
+    }
+    return Set(pairs.map { $0[0] }) == Set(pairs.map { $0[1] }) ? misplaced : nil
+  }
+
+  /// The first column that has the name of another column of the target, and the one that it goes into.
   package static func misplacedColumn(of names: [String], in targetNames: [String]) -> (String, String)? {
     guard names.count == targetNames.count, names != targetNames else { return nil }
     // Each append comes here, so a Bloom filter clears unrelated names without an allocation.

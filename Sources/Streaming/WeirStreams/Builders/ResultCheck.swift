@@ -31,7 +31,7 @@ package final class ResultCheck {
     let targets: [String] = Array(shape.names.prefix(names.count))
     let advice: String =
       "columns are matched by position, so return them in the order \(shape.names.joined(separator: ", "))"
-    if !StoredWork.isUnderWay, let (name, target) = Self.swappedColumn(of: names, in: targets) {
+    if !StoredWork.isUnderWay, let (name, target) = SessionContext.swappedColumn(of: names, in: targets) {
       throw KernelError(
         refusing: .resultOrder, "the function's column `\(name)` would go into `\(target)` of \(receiver)",
         spelling: advice + ", or rename them with `as`")
@@ -41,17 +41,6 @@ package final class ResultCheck {
         .resultOrder, "\(step): its column `\(name)` goes into `\(target)` of \(receiver)", hint: advice)
     }
     checkedNames = names
-  }
-
-  /// A misplaced column and its target, if two columns have each other's names, or all names come in another order.
-  static func swappedColumn(of names: [String], in targets: [String]) -> (String, String)? {
-    guard let misplaced = SessionContext.misplacedColumn(of: names, in: targets) else { return nil }
-    let pairs: [[String]] = zip(names, targets).map { [$0.lowercased(), $1.lowercased()] }
-    let moves: Set<[String]> = Set(pairs.filter { $0[0] != $0[1] })
-    if let place = pairs.firstIndex(where: { moves.contains([$0[1], $0[0]]) }) {
-      return (names[place], targets[place])
-    }
-    return Set(pairs.map { $0[0] }) == Set(pairs.map { $0[1] }) ? misplaced : nil
   }
 
   package func checkValues(_ columns: [Vector]) throws {

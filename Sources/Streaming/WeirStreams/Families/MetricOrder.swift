@@ -75,7 +75,7 @@ extension Call {
     }
     guard metrics.count == count ?? metrics.count, metrics.count <= names.count else { return }
     let names = Array(names.suffix(metrics.count))
-    if let (name, target) = ResultCheck.swappedColumn(of: metrics.map(\.ownName), in: names) {
+    if let (name, target) = SessionContext.swappedColumn(of: metrics.map(\.ownName), in: names) {
       throw KernelError(
         refusing: .metricOrder, "the metric `\(name)` would go into the column `\(target)`",
         spelling: "metrics fill the output by position, so list them in its order, or name them after it with `as`")
