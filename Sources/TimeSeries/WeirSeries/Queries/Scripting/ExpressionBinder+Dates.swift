@@ -21,8 +21,8 @@ extension ExpressionBinder {
     return try constant(time)
   }
 
-  /// Warns of `ts = 2024.03.15`, with a DATE of the script, if a sample of the column has a time of day.
-  /// - Returns: the comparison, which takes the sample from its rows unless the column is the key of a table.
+  /// Warns of `ts = 2024.03.15`, with a DATE of the script, if the column has a time of day.
+  /// - Returns: the comparison, which looks at its rows unless the column is the key of a table.
   func checkingMidnight(
     _ comparison: VectorExpression, of column: Expression, with day: Expression
   ) throws -> VectorExpression {
@@ -32,7 +32,10 @@ extension ExpressionBinder {
     else { return comparison }
     // The scan of a table leaves out the keys that differ, so the comparison would see only midnight.
     if let source = (scope as? any SourceScope)?.source, times.column == 0, source.store != nil {
-      if try clock.hasTimeOfDay(source.sampleOfKeys(in: clock.precision)) {
+      if let date = try scriptTime(day), case .integer(let first) = try constant(date).scalar(now: 0),
+        source.precision == clock.precision,
+        try source.parts([], ticks: first + 1...first + clock.precision.ticksPerDay - 1).rowCount > 0
+      {
         try DateComparison.warnOfMidnight(name, at: column.span, in: session)
       }
       return comparison
@@ -153,22 +156,10 @@ protocol SourceScope: ExpressionScope {
 extension RowScope: SourceScope {}
 
 extension SeriesClock {
-  /// Whether one of the first ticks lies after midnight.
+  /// Whether one of the ticks lies after midnight.
   fileprivate func hasTimeOfDay(_ ticks: Vector) -> Bool {
-    (0..<min(ticks.count, 48)).contains {
+    (0..<ticks.count).contains {
       !ticks.isNull(at: $0) && midnight(before: ticks.integer(at: $0)) != ticks.integer(at: $0)
     }
-  }
-}
-
-extension SeriesSource {
-  /// The ticks of some keys that need no read from disk: the ends of the last segments, and the last rows of the head.
-  fileprivate func sampleOfKeys(in wanted: TimePrecision) throws -> Vector {
-    guard let rows = try snapshot?.store ?? store?.snapshot(of: []) else { return try .empty(.long) }
-    var times: [Int64] = (0..<rows.head[0].count).suffix(16).map(rows.time)
-    for view in rows.segments.suffix(16) { times += [view.times.lowerBound, view.times.upperBound] }
-    let own: TimePrecision = snapshot?.precision ?? precision
-    let ticks: Vector = try FixedVector.ofIntegers(.long, count: times.count) { times[$0] / own.unitsPerTick }
-    return try wanted.ticks(ticks, of: own)
   }
 }

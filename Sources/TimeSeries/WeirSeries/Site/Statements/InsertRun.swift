@@ -74,8 +74,6 @@ final class InsertRun {
   /// The number of the last draft with a new child.
   private var lastCreating = 0
   private var runs: [Run] = []
-  /// See `isTagCheckDue`.
-  private var taggedCount: Int = 0
   private var lastDatabase: (qualifier: Identifier?, database: SeriesDatabase)?
   /// Whether all values have been checked. An error before that has changed nothing.
   private(set) var isChecked = false
@@ -214,13 +212,7 @@ final class InsertRun {
     let destination: InsertPart.Target = table.family.map { .family($0) } ?? .table(table)
     let draft = try draft(for: destination, target.columns, namesChildren: namesChildren, creates: false)
     add(rows, ofTable: Int32(table.ordinal), to: draft, at: target.span)
-    if let clause = target.subtable, isTagCheckDue() { try owner.reportIgnoredTags(clause, of: table, draft.reader) }
-  }
-
-  /// Counts a table that exists and gets values for its tags, and tells whether to compare them.
-  private func isTagCheckDue() -> Bool {
-    taggedCount += 1
-    return owner.comparesTags(ofTable: taggedCount)
+    if let clause = target.subtable { try owner.reportIgnoredTags(clause, of: table, draft.reader) }
   }
 
   private func add(_ rows: Range<Int>, ofTable ordinal: Int32, to draft: Draft, at span: SourceSpan) {
@@ -327,7 +319,7 @@ final class InsertRun {
       let known = family.database.table(name)
       if let known, known.family === family {
         try add(row..<row + 1, target, to: known, namesChildren: true)
-        guard written.areConstant, target.subtable == nil, isTagCheckDue() else { continue }
+        guard written.areConstant, target.subtable == nil else { continue }
         for case (let index, let tag?) in tagIndices.enumerated() {
           try owner.reportIgnoredTag(tag, of: known, reader) {
             try value(at: first + index, for: family.tags[tag], reader)

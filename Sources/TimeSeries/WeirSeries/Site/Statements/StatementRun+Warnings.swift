@@ -14,12 +14,6 @@ extension StatementRun {
   /// A writer repeats its tags in every statement, so a session hears of one tag of a super table only so often.
   private static let tagWarningsMax: Int = 3
 
-  /// Whether to compare the tags of the table with a number in its statement, counted from 1. After the first ones,
-  /// only the tables at the powers of two are compared.
-  func comparesTags(ofTable number: Int) -> Bool {
-    number <= 16 || number.nonzeroBitCount == 1 || session.fails(on: .ignoredTag)
-  }
-
   /// Reports the values of a `using` clause that differ from the tags of a table that exists.
   func reportIgnoredTags(_ clause: SubtableClause, of table: SeriesTable, _ reader: ValueReader) throws {
     guard let family = table.family, family.name == clause.superTable.last.seriesText,

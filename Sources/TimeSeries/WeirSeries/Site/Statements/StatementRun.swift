@@ -229,14 +229,14 @@ struct StatementRun {
     if let file = tables[0].file { return try createChildren(tables[0], from: file) }
     var planned: [(name: String, family: SuperTable, tags: [Scalar])] = []
     var further: [SeriesEffect] = []
-    for (index, table) in tables.enumerated() {
+    for table in tables {
       let database = try site.database(of: table.name, in: session)
       let name = table.name.last.seriesText
       if table.ifNotExists, database.hasTable(name) {
         // A JSON tag is checked all the same, as in TDengine. Other tags may have been altered since.
         let hasJSON = database.table(name)?.family?.tags.first?.type.kind == .json
         if hasJSON, table.columnSources == nil, !site.isRepeating { _ = try tags(table.clause, in: database) }
-        if comparesTags(ofTable: index + 1), let known = database.table(name) {
+        if let known = database.table(name) {
           try reportIgnoredTags(table.clause, of: known, ValueReader(context(database.precision)))
         }
         continue
