@@ -67,11 +67,11 @@ package struct FileRules: Sendable {
     return Self.text(names)
   }
 
-  /// A directory that cannot be searched has no marker, and none of its files can be opened.
+  /// A directory whose marker cannot be looked up counts as marked.
   private func markedDirectories(along names: Names, on disk: any Disk) -> [Names] {
     guard let marker, !marker.isExempt() else { return [] }
     return names.indices.map { Array(names[...$0]) }.filter {
-      (try? disk.status(of: Self.text($0) + "/" + marker.path)) != nil
+      do { return try disk.status(of: Self.text($0) + "/" + marker.path) != nil } catch { return true }
     }
   }
 
