@@ -133,7 +133,6 @@ FORMER = {
     'return size(flatten([(1, "a"), 2.5]))': "2",
     "x = 3; return isNull(x[1])": "true",
     "return exec distinct count(v) from m": "2",
-    "return size(select asis(v) from m pivot by w * 0 as r, v * 0 as c)": "1",
 }
 
 
@@ -177,3 +176,32 @@ def test_a_module_is_found_in_the_layout_of_the_vendors_repository(tmp_path):
         file.write_text(f"module {file.stem}\ndef value() {{ return {value} }}\n")
     script = "use ta; use ops; print([ta::value(), ops::value()])"
     assert weir("--module-dir", tmp_path / "own/clone", "-c", script).stdout == "[1,3]\n"
+
+
+def test_a_former_remainder_stays_only_in_a_partition_function(run, tmp_path):
+    (tmp_path / "own/functionViews").mkdir(parents=True)
+    (tmp_path / "own/functionViews/odd.dos").write_text(
+        "// function view odd function 1 admin\n"
+        'def odd(x) { return each(v -> int(v % 0.05 > 0) + 2 * int(string(-(v - v)) == "-0"), x) }\n'
+        "// read by the rules of format 9\n"
+    )
+    assert run("""db = database("dfs://p", VALUE, [0]); rows = table([10.5] as v)
+        t = db.createPartitionedTable(rows, `t, "odd(v)").append!(rows)
+        odd([10.5]); exec count(*) from t where v = 10.5; dropPartition(db, 2, `t); exec count(*) from t""")[-3:] == [
+        "[1]",
+        "1",
+        "0",
+    ]
+
+
+def test_a_stored_view_comes_before_a_builtin_and_a_new_one_is_refused(run, tmp_path):
+    (tmp_path / "own/functionViews").mkdir(parents=True)
+    (tmp_path / "own/functionViews/summary.dos").write_text(
+        "// function view summary function 1 admin\ndef summary(x) { return x + 1 }\n"
+        "// read by the rules of format 10\n"
+    )
+    script = """summary(1); dropFunctionView("summary"); go
+        def summary(x) { return x + 2 }
+        try { addFunctionView(summary) } catch (error) { print(error[1]) }"""
+    first, refusal = run(script)[-2:]
+    assert first == "2" and "name of the built-in function `summary`" in refusal

@@ -116,17 +116,17 @@ def test_a_server_returns_compressed_values(server):
     assert server.rows("compress(1 2)") == [[1], [2]]
 
 
-def test_a_view_of_format_6_keeps_its_results(server):
+def test_a_view_of_format_6_keeps_only_the_results_that_states_need(server):
     folder = server.directory / "local/functionViews"
     folder.mkdir(parents=True)
     (folder / "former.dos").write_text("""// function view former function 1798788860108479298 admin
 def former(x, n = 3) {
   plan = select [HINT_EXPLAIN] * from table(x as a)
-  return (typestr(iif(true, NULL, 1)), mfirst(x, 4, n), left(plan, 4), syntax(former))
+  return (typestr(iif(true, NULL, 1)), mfirst(x, 4, n), left(plan, 1), syntax(former))
 }
 // read by the rules of format 6
 """)
-    assert run(server, "-c", "former(7 8 NULL 9)").stdout == '("VOID",[00i,00i,7,7],"step","former(x, [n])")\n'
+    assert run(server, "-c", "former(7 8 NULL 9)").stdout == '("VOID",[00i,00i,7,7],"{","former(x,n)")\n'
 
 
 def test_handlers_and_restored_jobs_have_the_shell_of_their_user(server):

@@ -79,7 +79,7 @@ func castInPieces(_ call: borrowing Call, to type: ElementType, scale: Int = 0) 
   let result = try castUnchecked(call, to: type, scale: scale)
   try call.checkCast(to: type, scale: scale, result: result)
   guard type.isFloating, case let own = call[0].elementType, own != type, call[0].set == nil,
-    result.isScalar ? result.isNull : !own.isNumeric && !own.isDecimal, call.rules.convertsNaNToNull
+    result.isScalar ? result.isNull : !own.isNumeric && !own.isDecimal, call.session.keepsFormerScalars(at: call.span)
   else { return result }
   return try OperatorKernel.mapElements(result, call.name) { try $0.withNullForNaN() }
 }

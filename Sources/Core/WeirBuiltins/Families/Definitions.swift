@@ -12,7 +12,7 @@ extension StandardCatalog {
     },
     Builtin("syntax(X)") { call in
       let function = try call[0].stringValue.flatMap { call.session.function(named: $0) } ?? call.function(0)
-      guard function is ScriptFunction, !call.session.legacy.bracketsScriptParameters else {
+      guard function is ScriptFunction else {
         return .string(function.name + parameterText(function))
       }
       // Programs split this text at its commas to build calls.

@@ -79,13 +79,13 @@ extension Resampling {
     let number = { (value: Int64) throws -> Int in try windows.number(of: try day(value, type)) }
     let days: Vector = try windows.labels(through: try day(last, type))
     return Windows(
-      labels: samplesTradingDays(grid, call) ? days : try days.cast(to: type),
+      labels: samplesTradingDays(grid) ? days : try days.cast(to: type),
       ends: try ends(labels, days.count, number))
   }
 
   /// Whether the rule is a trading calendar, whose results have a row for each DATE.
-  private static func samplesTradingDays(_ grid: CalendarGrid, _ call: borrowing Call) -> Bool {
-    if case .tradingDay = grid { !call.rules.samplesTradingDaysAtMidnight } else { false }
+  private static func samplesTradingDays(_ grid: CalendarGrid) -> Bool {
+    if case .tradingDay = grid { true } else { false }
   }
 
   /// For `asFreq` with a trading calendar: the days, and the earliest row in the window of each, or -1. Nil for other
@@ -95,7 +95,7 @@ extension Resampling {
     _ call: borrowing Call, _ labels: Vector, _ bounds: (first: Int64, last: Int64)
   ) throws -> (labels: Vector, rows: [Int])? {
     let rule: SamplingRule = try SamplingRule(try call.string(1))
-    guard case .calendar(let grid) = rule.step, samplesTradingDays(grid, call) else { return nil }
+    guard case .calendar(let grid) = rule.step, samplesTradingDays(grid) else { return nil }
     let windows = try CalendarWindows(call, .from(1), grid, rule.count, from: try day(bounds.first, labels.type))
     let days: Vector = try windows.labels(through: try day(bounds.last, labels.type))
     var rows: [Int] = Array(repeating: -1, count: days.count)

@@ -42,9 +42,8 @@ final class GroupExecution {
       result = try QueryResult.joined(sets.map(\.result), query.session)
     }
     if let interval {
-      let isFormer: Bool = query.session.rules(at: clause.span).fillsByNamesOfKeys
       try interval.key.fill(
-        &result, keys: plan.keys.map(\.name), window: interval.name, renamed: isFormer ? [:] : keyNames)
+        &result, keys: plan.keys.map(\.name), window: interval.name, renamed: keyNames)
     }
     result.comparedColumns = plan.comparedColumns
     try query.finish(&result, sortedBy: sortColumns)

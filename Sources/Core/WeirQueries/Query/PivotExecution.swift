@@ -86,7 +86,6 @@ final class PivotExecution {
   }
 
   private func keepsDuplicates() throws -> Bool {
-    guard !query.binder.lowerer.session.legacy.pivotsLastDuplicate else { return false }
     let items = try query.items().map(\.value.expression)
     let others = items.filter { PlainCall($0)?.name != "asis" }
     return others.count < items.count && others.allSatisfy { ExpressionProperties($0, query.binder).isRowwise }

@@ -71,8 +71,6 @@ extension BatchOperation {
     let isLedByList = values[0].lists != nil
     switch kind {
     case .elementwise: return values.indices
-    case .formerRemainder:
-      return hasLists || !values.contains { $0.scalarTag == Cell.doubleTag } ? values.indices : nil
     case .choice: return isLedByList || !hasLists && values[1].scalarTag == values[2].scalarTag ? values.indices : nil
     case .index, .other: return nil
     case .call(let function):

@@ -8,8 +8,6 @@ import WeirTables
 final class BatchOperation {
   enum Kind {
     case elementwise
-    /// `FormerModuloNode`, which rounds floating-point scalars otherwise than vectors.
-    case formerRemainder
     /// `iif` and `?:`.
     case choice
     case index
@@ -45,9 +43,6 @@ final class BatchOperation {
       return (.other, [node.first, node.last], { RangeNode(first: $0[0], last: $0[1], span: span) })
     case let node as VectorNode: return (.other, filled(node.elements), { VectorNode($0, span: span) })
     case let node as TupleNode: return (.other, filled(node.elements), { TupleNode($0, span: span) })
-    case let node as FormerModuloNode:
-      let operands: [Node] = [node.left.node, node.right.node]
-      return (.formerRemainder, operands, { FormerModuloNode(.modulo, $0[0], $0[1], span: span) })
     case is BinaryNode, is KernelOperatorNode, is LogicalNode, is NegateNode, is NotNode, is ComparisonChainNode,
       is BetweenNode:
       return try node.asOperation(frame).map { (.elementwise, $0.operands, $0.make) }

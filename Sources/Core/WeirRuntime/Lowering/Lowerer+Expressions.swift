@@ -39,8 +39,9 @@ extension Lowerer {
       return DictionaryNode(zip(keys, entries).map { ($0, lower($1.value, scope)) }, span: span)
     case .defaultValue: return ConstantNode(.missing, span: span)
     case .operatorFunction(let operation): return functionValue(OperatorFunctions.name(operation), at: span)
-    case .unary(.negate, let operand):
-      return NegateNode(lower(operand, scope), negatesZero: session.rules(at: span).negatesScalarZero, span: span)
+    case .unary(.negate, let operand) where session.keepsFormerScalars(at: span):
+      return PartitionNegateNode(lower(operand, scope), span: span)
+    case .unary(.negate, let operand): return NegateNode(lower(operand, scope), span: span)
     case .unary(.not, let operand): return NotNode(lower(operand, scope), span: span)
     case .binary(let operation, let left, let right):
       if let node = queries.lowerQuantified(operation, left, right, scope, at: span) { return node }
@@ -120,8 +121,7 @@ extension Lowerer {
     case .or: return LogicalNode(.or, left: left, right: right, span: span)
     case .orSign: return LogicalNode(.orSign, left: left, right: right, span: span)
     case .range: return RangeNode(first: left, last: right, span: span)
-    case .modulo where session.rules(at: span).roundsScalarRemainders:
-      return FormerModuloNode(.modulo, left, right, span: span)
+    case .modulo where session.keepsFormerScalars(at: span): return PartitionModuloNode(left, right, span: span)
     default: break
     }
     if let kernel = OperatorFunctions.kernel(operation).map(session.configured) {

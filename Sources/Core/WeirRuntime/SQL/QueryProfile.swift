@@ -155,6 +155,6 @@ extension SessionContext {
     profile = own
     defer { profile = around }
     try body()
-    return hints.contains(QueryProfile.textHint) || legacy.explainsHintAsText ? own.text() : own.json()
+    return hints.contains(QueryProfile.textHint) ? own.text() : own.json()
   }
 }

@@ -33,6 +33,7 @@ enum PartitionCalls {
     session.measureStack()
     // Rows lie where the function put them, so it has to keep its meaning.
     session.legacy = StoredCode.rules { $0 == function.definitions.last } ?? .unmarkedFunctions
+    session.runsPartitionFunction = true
     for text in function.definitions {
       try session.receive(definitions: text, of: Set(function.definedNames), calledAs: function.call)
     }
@@ -41,6 +42,11 @@ enum PartitionCalls {
 }
 
 extension SessionContext {
+  /// Whether `LegacyRules.partitionsByFormerScalars` applies to the code at a source location.
+  package func keepsFormerScalars(at span: SourceSpan) -> Bool {
+    runsPartitionFunction && rules(at: span).partitionsByFormerScalars
+  }
+
   fileprivate func partitionCall(_ text: String) throws -> Expression {
     guard case .expression(let call) = try parseMetacode(text, of: "partitionColumns") else {
       throw KernelError.value("`\(text)` is neither a column nor a function of one")

@@ -23,6 +23,7 @@ package final class SessionContext: TableReader {
   /// The loaded modules and their search directories.
   package let modules = ModuleLibrary()
   /// The methods that some class has.
+  var runsPartitionFunction: Bool = false
   package internal(set) var methodNames: Set<String> = []
   /// Functions and classes that scripts defined, by name.
   package var functions: [String: Function] = [:] {

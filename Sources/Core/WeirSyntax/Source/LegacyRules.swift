@@ -1,11 +1,12 @@
-/// The former meanings that stored code keeps. Streams, views, function views and partition functions are stored as
-/// text with a format number, and must go on meaning what they meant when they were stored.
+/// The former meanings that stored code needs. Streams, views, function views and partition functions are stored as
+/// text with a format number. They keep a former meaning only if the text would not load without it, or if stored
+/// rows or states would be misread. Otherwise they get corrected answers like any script.
 ///
 ///     let legacy = LegacyRules(format: record.rules)
 ///     if legacy.sortsNullsAsGreatest { … }
 ///
 /// Only this file compares the number. Each option names one former meaning, and is false for new code. A release that
-/// changes a meaning raises `currentFormat` and adds an option.
+/// needs a new option raises `currentFormat`.
 package struct LegacyRules: Sendable, Equatable {
   /// The number to store with code that has these rules.
   package let format: UInt8
@@ -20,9 +21,6 @@ package struct LegacyRules: Sendable, Equatable {
   package static let unmarkedSnapshots = LegacyRules(format: 5)
 
   package init(format: UInt8) { self.format = format }
-
-  /// Whether the code was stored before the release that writes a format.
-  package func precedes(format other: UInt8) -> Bool { format < other }
 
   /// The former meanings of both.
   package func combined(with other: LegacyRules) -> LegacyRules { format <= other.format ? self : other }
@@ -108,8 +106,6 @@ extension LegacyRules {
   package var usesFormerKernels: Bool { isUpTo5 }
   /// `exec distinct` of an aggregate is a scalar.
   package var hasDistinctScalars: Bool { isUpTo5 }
-  /// `asis` under `pivot by` keeps only the last value of a cell.
-  package var pivotsLastDuplicate: Bool { isUpTo5 }
   /// Anomaly metrics and `keyPurgeFilter` need not be BOOL.
   package var acceptsNumericConditions: Bool { isUpTo5 }
   /// `keyPath` of a backup, `encryptMode` of `create table` and `keepDuplicates` under PKEY are no errors.
@@ -121,13 +117,6 @@ extension LegacyRules {
   package var choosesUntypedNull: Bool { isUpTo6 }
   /// Nulls count for the `minPeriods` of `mfirst` and `mlast`.
   package var countsNullsAtWindowEnds: Bool { isUpTo6 }
-  /// `HINT_EXPLAIN` gives the text of `explain`, and not JSON.
-  package var explainsHintAsText: Bool { isUpTo6 }
-  /// A backtest reports several changes in one call, shows the day's limit as the price of a market order, and passes
-  /// `indicator` also when none is subscribed. Its details have no column `orderInfo`.
-  package var hasFormerBacktestReports: Bool { isUpTo6 }
-  /// `syntax` of a script function has blanks and brackets, like that of a built-in.
-  package var bracketsScriptParameters: Bool { isUpTo6 }
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
 
@@ -138,18 +127,11 @@ extension LegacyRules {
   /// A window engine keeps the rows of an aggregate over `iif` or `case`, and not a state.
   package var keepsRowsOfChoices: Bool { isUpTo7 }
 
-  /// `%` of DOUBLE scalars is computed from the rounded quotient, so `10.5 % 0.05` is 0.
-  package var roundsScalarRemainders: Bool { isUpTo9 }
-  /// `-x` of a floating-point scalar 0 is the negative zero.
-  package var negatesScalarZero: Bool { isUpTo9 }
-  /// The string `nan`, and a scalar NaN of the other floating-point type, are converted to null.
-  package var convertsNaNToNull: Bool { isUpTo9 }
+  /// In a partition function, `%` of DOUBLE scalars is computed from the rounded quotient, so `10.5 % 0.05` is 0,
+  /// `-x` of the scalar 0 is the negative zero, and the conversion of the string `nan` gives null.
+  package var partitionsByFormerScalars: Bool { isUpTo9 }
   /// `group by` does not add its keys to a result if the query has a window function.
   package var omitsKeysBesideWindows: Bool { isUpTo9 }
-  /// `interval` of `group by` does not take a key for one if the result shows it under another name.
-  package var fillsByNamesOfKeys: Bool { isUpTo9 }
-  /// With a trading calendar, `asFreq` takes the rows at midnight, and resampled labels keep their type.
-  package var samplesTradingDaysAtMidnight: Bool { isUpTo9 }
   /// `mimaxLast` and `miminLast` give null instead of -1 for a window without values.
   package var hasNullWindowPositions: Bool { isUpTo9 }
 }

@@ -91,8 +91,7 @@ extension BacktestCatalog {
     _ call: borrowing Call, _ callbacks: [Strategy.Callback: Function], contracts: Int?, isOldForm: Bool
   ) throws -> Cell {
     guard let name = try call.optionalText(0) else { throw call.invalid(0, "must not be empty") }
-    let settings = try BacktestSettings(
-      try call.dictionary(1), hasFormerReports: call.session.legacy.hasFormerBacktestReports)
+    let settings = try BacktestSettings(try call.dictionary(1))
     guard contracts != nil || isOldForm || !settings.rules.isFutures else {
       throw KernelError.arguments("\(call.name): futures need `securityReference`")
     }

@@ -86,7 +86,7 @@ struct ReportLayouts {
       .long("orderId") { Int64($0.id) },
       .long("timestamp", .timestamp) { $0.sendTime },
       .text("symbol") { $0.request.symbol },
-      .double("price") { settings.shownPrice(of: $0) },
+      .double("price") { $0.request.price },
       .long("totalQty") { $0.request.quantity },
       .long("openQty") { $0.openQuantity },
       .int("direction") { $0.direction.rawValue },
@@ -101,7 +101,7 @@ struct ReportLayouts {
       .text("symbol") { $0.element.order.request.symbol },
       .int("direction") { $0.element.order.direction.rawValue },
       .long("sendTime", .timestamp) { $0.element.order.sendTime },
-      .double("orderPrice") { settings.shownPrice(of: $0.element.order) },
+      .double("orderPrice") { $0.element.order.request.price },
       .long("orderQty") { $0.element.order.request.quantity },
       .long("tradeTime", .timestamp) { $0.element.time },
       .double("tradePrice") { $0.element.price },
@@ -112,7 +112,7 @@ struct ReportLayouts {
     if settings.showsReasons { fields.append(.text("outputOrderInfo") { $0.element.reason }) }
     if settings.showsSequence { fields.append(.long("seqNum") { Int64($0.offset) }) }
     // DolphinDB's tutorials call the column of reasons so.
-    if settings.showsReasons, !settings.hasFormerReports { fields.append(.text("orderInfo") { $0.element.reason }) }
+    if settings.showsReasons { fields.append(.text("orderInfo") { $0.element.reason }) }
     return try RecordLayout(fields)
   }
 
@@ -123,7 +123,7 @@ struct ReportLayouts {
       .text("symbol") { $0.order.request.symbol },
       .long("timestamp", .timestamp) { $0.order.sendTime },
       .long("qty") { $0.order.request.quantity },
-      .double("price") { settings.shownPrice(of: $0.order) },
+      .double("price") { $0.order.request.price },
       .int("status") { $0.status.rawValue },
       .int("direction") { $0.order.direction.rawValue },
       .long("tradeQty") { $0.status == .cancelled ? $0.order.openQuantity : $0.filledSoFar.quantity },
@@ -147,7 +147,7 @@ struct ReportLayouts {
       .double("totalValue") { $0.filledSoFar.value },
       .int("direction") { $0.order.direction.rawValue },
       .long("tradeTime", .timestamp) { $0.time },
-      .double("orderPrice") { settings.shownPrice(of: $0.order) },
+      .double("orderPrice") { $0.order.request.price },
       .text("label") { $0.order.request.label },
     ])
   }

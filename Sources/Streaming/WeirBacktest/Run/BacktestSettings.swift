@@ -13,15 +13,12 @@ struct BacktestSettings {
   /// Whether `getTradeDetails` has the reasons of refusals, and a number for each row.
   let showsReasons: Bool
   let showsSequence: Bool
-  /// The option `LegacyRules.hasFormerBacktestReports` of the code that creates the backtest.
-  let hasFormerReports: Bool
   /// A copy of the dictionary.
   let given: EmbeddedValue
 
   /// - Throws: `.arguments` for a missing key, `.type` and `.value` for a wrong value, `.unsupported` for a setting
   ///   that would change the results and is not built.
-  init(_ dictionary: DictionaryObject, hasFormerReports: Bool) throws {
-    self.hasFormerReports = hasFormerReports
+  init(_ dictionary: DictionaryObject) throws {
     guard dictionary.keyType.isLiteral else { throw KernelError.type("the keys of `config` must be strings") }
     given = EmbeddedValue(try Cell.dictionary(dictionary).deepCopy())
     let config = ConfigReader(dictionary: dictionary)
@@ -34,9 +31,6 @@ struct BacktestSettings {
     showsReasons = try config.flag("outputOrderInfo")
     showsSequence = try config.flag("outputSeqNum")
   }
-
-  /// The price that reports show for an order.
-  func shownPrice(of order: Order) -> Double { (hasFormerReports ? order.limit : nil) ?? order.request.price }
 
   private static func rules(_ config: ConfigReader) throws -> MarketRules {
     try config.require(["startDate", "endDate", "strategyGroup", "dataType", "cash"])

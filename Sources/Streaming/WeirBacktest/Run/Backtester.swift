@@ -223,7 +223,7 @@ final class Backtester: @unchecked Sendable {
       keys = try SharedKeys(part.names)
     }
     let arguments = ArgumentSlab(count: 3)
-    let passesIndicators: Bool = indicators.count > 0 || settings.hasFormerReports
+    let passesIndicators: Bool = indicators.count > 0
     if settings.passesTables {
       arguments[1] = .table(Table(part))
       arguments[2] = passesIndicators ? .table(try Table(names: indicators.names, columns: values)) : .void
@@ -305,7 +305,7 @@ final class Backtester: @unchecked Sendable {
   ) throws {
     guard !changes.isEmpty, strategy.has(callback) else { return }
     // The account already has all fills, so a strategy gets them together, and its own books agree with it.
-    for batch in settings.hasFormerReports || callback == .onTrade ? [changes] : changes.map({ [$0] }) {
+    for batch in callback == .onTrade ? [changes] : changes.map({ [$0] }) {
       let arguments = ArgumentSlab(count: 2)
       arguments[1] = layout.tuple(batch)
       try call(callback, arguments)

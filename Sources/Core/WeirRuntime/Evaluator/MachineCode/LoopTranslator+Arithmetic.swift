@@ -66,11 +66,11 @@ extension LoopTranslator {
       code.emit(.negate, .register(.rax))
       code.emit(.loadIfLess, .rax, .register(source))
       give(.rax, to: node, isOrdinary: true)
-    case .negateDouble, .absoluteDouble:
+    case .absoluteDouble:
       let target: Register = loadChecked(node)
       let sign: UInt64 = 1 << 63
-      load(.xmm1, constant(node.opcode == .negateDouble ? sign : ~sign))
-      code.emit(node.opcode == .negateDouble ? .xorBits : .andBits, target, .register(.xmm1))
+      load(.xmm1, constant(~sign))
+      code.emit(.andBits, target, .register(.xmm1))
       giveChecked(target, to: node)
     case .squareRoot:
       let target: Register = loadChecked(node)

@@ -83,11 +83,6 @@ final class NestedModuloNode: BinaryNode {
   override func eval(_ frame: Frame) throws -> Cell { try evaluateNested(ModuloOperation.self, frame) }
 }
 
-/// `%` under `LegacyRules.roundsScalarRemainders`, for any operands.
-final class FormerModuloNode: BinaryNode {
-  override func eval(_ frame: Frame) throws -> Cell { try evaluateNested(FormerModuloOperation.self, frame) }
-}
-
 final class NestedLessNode: ComparisonNode {
   override func eval(_ frame: Frame) throws -> Cell { try evaluateNested(LessOperation.self, frame) }
   override func evalCondition(_ frame: Frame) throws -> Bool { try compareNested(LessOperation.self, frame) }

@@ -16,18 +16,8 @@ final class VectorNode: Node {
     for element in elements { tuple.push(try element?.member(frame) ?? .void) }
     do {
       try NestingLimit.check(tuple.nesting)
-      let vector: Vector = try ResultAssembly.collapsed(tuple)
-      if vector.type == .double { try clearFormerNaNs(in: vector, from: tuple, frame) }
-      return .vector(vector)
+      return .vector(try ResultAssembly.collapsed(tuple))
     } catch { throw placed(error) }
-  }
-
-  /// Stored code gets null for a FLOAT NaN among doubles.
-  private func clearFormerNaNs(in vector: Vector, from tuple: AnyVector, _ frame: Frame) throws {
-    for index in 0..<tuple.count where tuple.withCell(index, { $0.tag == Cell.floatTag && $0.rawDouble.isNaN }) {
-      guard frame.session.rules(at: span).convertsNaNToNull else { return }
-      try vector.set(index, .null(.double))
-    }
   }
 }
 

@@ -140,27 +140,22 @@ package final class KernelOperatorNode: Node {
 
 final class NegateNode: Node {
   let operand: Operand
-  /// See `LegacyRules.negatesScalarZero`.
-  let negatesZero: Bool
 
-  init(_ operand: Node, negatesZero: Bool, span: SourceSpan) {
+  init(_ operand: Node, span: SourceSpan) {
     self.operand = Operand(operand)
-    self.negatesZero = negatesZero
     super.init(span: span)
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
     let loaded = try operand.load(frame)
-    let scalar = NegateOperation.apply(loaded.raw, negatesZero: negatesZero)
+    let scalar = NegateOperation.apply(loaded.raw)
     if scalar.tag != noFastPath { return Cell(owning: scalar) }
     let value = loaded.cell()
     do { return try OperatorKernel.negate(value) } catch { throw placed(error) }
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {
-    NodeOperation(kind: .elementwise, operands: [operand.node]) { [span, negatesZero] in
-      NegateNode($0[0], negatesZero: negatesZero, span: span)
-    }
+    NodeOperation(kind: .elementwise, operands: [operand.node]) { [span] in NegateNode($0[0], span: span) }
   }
 }
 

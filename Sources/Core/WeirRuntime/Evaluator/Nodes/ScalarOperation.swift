@@ -176,28 +176,11 @@ enum ModuloOperation: ScalarOperation {
   }
 }
 
-/// `%` under `LegacyRules.roundsScalarRemainders`.
-enum FormerModuloOperation: ScalarOperation {
-  static func ints(_ left: Int32, _ right: Int32) -> RawCell { ModuloOperation.ints(left, right) }
-  static func longs(_ left: Int64, _ right: Int64) -> RawCell { ModuloOperation.longs(left, right) }
-  @inline(__always)
-  static func doubles(_ left: Double, _ right: Double) -> RawCell {
-    guard !isNull(left, right), right != 0, abs(left) < 0x1p53 else { return ModuloOperation.doubles(left, right) }
-    // The product may be rounded beyond the dividend, as in 1.7 % 0.1.
-    let rest = left - (left / right).rounded(.down) * right
-    return .double(rest != 0 && (rest < 0) != (right < 0) ? 0 : rest)
-  }
-}
-
 /// `-x`, which is `0 - x` as for vectors, so that it makes no negative zero.
 enum NegateOperation {
-  /// The double with the other sign, also for 0.
-  @inline(__always) static func double(_ value: Double) -> RawCell { .double(value.isSentinel ? value : -value) }
-
-  /// - Parameter negatesZero: see `LegacyRules.negatesScalarZero`.
-  static func apply(_ value: RawCell, negatesZero: Bool) -> RawCell {
+  static func apply(_ value: RawCell) -> RawCell {
     guard value.isFloating else { return ScalarDispatch<SubtractOperation>.apply(.int(0), value) }
-    let result: RawCell = negatesZero ? double(value.double) : SubtractOperation.doubles(0, value.double)
+    let result: RawCell = SubtractOperation.doubles(0, value.double)
     return value.tag == Cell.floatTag ? .float(rounding: result.double) : result
   }
 }

@@ -15,19 +15,13 @@ extension StepCompiler {
     case let node as LocalNode: return try read(Place(kind: .local(node.slot), name: node.name))
     case let node as GlobalNode: return try read(Place(kind: .global(node.slot), name: node.name))
     case let node as ConstantNode where !node.value.isMissing: return constant(node.value.raw)
-    case let node as FormerModuloNode:
-      let (left, right): (TypedRegister, TypedRegister) = (try value(node.left.node), try value(node.right.node))
-      guard max(left.tag, right.tag) == Cell.doubleTag, let (first, second) = try promoted(left, right) else {
-        return try apply(.modulo, left, right)
-      }
-      return try produce(.formerModuloDoubles, Cell.doubleTag, first, second)
     case let node as BinaryNode: return try apply(node.operation, try value(node.left.node), try value(node.right.node))
     case let node as KernelOperatorNode: return try apply(node.operation, try value(node.left), try value(node.right))
     case let node as BetweenNode:
       let operand: TypedRegister = try value(node.operand)
       let isAbove: TypedRegister = try apply(node.low.operation, operand, try value(node.low.right))
       return try apply(.and, isAbove, try apply(node.high.operation, operand, try value(node.high.right)))
-    case let node as NegateNode: return try negate(try value(node.operand.node), negatesZero: node.negatesZero)
+    case let node as NegateNode: return try negate(try value(node.operand.node))
     case is LogicalNode, is NotNode: return try choose(if: node) { $0.constant(.bool($1)) }
     case let node as ConditionalNode:
       return try choose(if: node.condition) { compiler, truth throws(Unsupported) in
@@ -277,14 +271,10 @@ extension StepCompiler {
       tag == Cell.longTag ? .intToLong : number.tag == Cell.intTag ? .intToDouble : .longToDouble, tag, number)
   }
 
-  private mutating func negate(_ number: TypedRegister, negatesZero: Bool) throws(Unsupported) -> TypedRegister {
-    guard NegateOperation.apply(number.sample, negatesZero: negatesZero).tag != noFastPath else { throw Unsupported() }
+  private mutating func negate(_ number: TypedRegister) throws(Unsupported) -> TypedRegister {
+    guard NegateOperation.apply(number.sample).tag != noFastPath else { throw Unsupported() }
     if number.kind == .constant {
-      return constant(NegateOperation.apply(number.words.pointee, negatesZero: negatesZero))
-    }
-    if negatesZero, number.tag == Cell.doubleTag { return try produce(.negateDouble, number.tag, number) }
-    if negatesZero, number.tag == Cell.floatTag {
-      return try produce(.roundToFloat, number.tag, try produce(.negateDouble, Cell.doubleTag, number))
+      return constant(NegateOperation.apply(number.words.pointee))
     }
     return try apply(.subtract, constant(.int(0)), number)
   }

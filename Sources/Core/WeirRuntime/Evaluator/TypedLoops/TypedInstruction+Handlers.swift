@@ -23,7 +23,6 @@ extension TypedInstruction.Opcode {
     case .divideDoubles: return handleDivideDoubles
     case .ratioDoubles: return handleRatioDoubles
     case .moduloDoubles: return handleModuloDoubles
-    case .formerModuloDoubles: return handleFormerModuloDoubles
     case .divideByConstant: return handleDivideByConstant
     case .moduloByConstant: return handleModuloByConstant
     case .lessIntegers: return handleLessIntegers
@@ -32,7 +31,6 @@ extension TypedInstruction.Opcode {
     case .lessDoubles: return handleLessDoubles
     case .lessOrEqualDoubles: return handleLessOrEqualDoubles
     case .equalDoubles: return handleEqualDoubles
-    case .negateDouble: return handleNegateDouble
     case .intToLong: return handleIntToLong
     case .intToDouble: return handleIntToDouble
     case .longToDouble: return handleLongToDouble
@@ -110,7 +108,6 @@ private typealias Raw = UnsafeMutableRawPointer
 @c private func handleDivideDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(DivideOperation.self) } }
 @c private func handleRatioDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(RatioOperation.self) } }
 @c private func handleModuloDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(ModuloOperation.self) } }
-@c private func handleFormerModuloDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(FormerModuloOperation.self) } }
 @c private func handleDivideByConstant(_ at: Raw) -> Raw {
   run(at) { $0.divideByConstant(DivideOperation.self) { quotient, _ in quotient } }
 }
@@ -135,7 +132,6 @@ private typealias Raw = UnsafeMutableRawPointer
 @c private func handleEqualDoubles(_ at: Raw) -> Raw {
   run(at) { $0.branch(EqualOperation.compare($0.left.double.comparable, $0.right.double.comparable)) }
 }
-@c private func handleNegateDouble(_ at: Raw) -> Raw { run(at) { $0.give(NegateOperation.double($0.left.double)) } }
 @c private func handleIntToLong(_ at: Raw) -> Raw {
   run(at) { $0.give(.long(RawCell(tag: Cell.intTag, bits: $0.left.bits).widened)) }
 }

@@ -11,7 +11,7 @@ struct TypedInstruction {
     /// `result = left op right`, for operands of the named type.
     case addInts, subtractInts, multiplyInts, divideInts, ratioInts, moduloInts
     case addLongs, subtractLongs, multiplyLongs, divideLongs, ratioLongs, moduloLongs
-    case addDoubles, subtractDoubles, multiplyDoubles, divideDoubles, ratioDoubles, moduloDoubles, formerModuloDoubles
+    case addDoubles, subtractDoubles, multiplyDoubles, divideDoubles, ratioDoubles, moduloDoubles
     /// `result = left op right`, for integers of `tag` and a positive constant. `subject` is (2^64 - 1) / `right`.
     case divideByConstant, moduloByConstant
     /// `result = op(left, right)`. They fail for a null.
@@ -23,7 +23,7 @@ struct TypedInstruction {
     /// `isNull(left)` for a number, or without `flag` `isValid(left)`.
     case isNull
     /// `result = op left`. Only `assign` releases the old value.
-    case negateDouble, intToLong, intToDouble, longToDouble, roundToFloat, move, assign
+    case intToLong, intToDouble, longToDouble, roundToFloat, move, assign
     /// `result` is the FLOAT `left` as an element of DOUBLE. Fails for NaN, which the nodes convert.
     case floatToDouble
     /// `result` is the number `left` as an element of `tag`. Fails when the nodes would report a loss.
