@@ -70,9 +70,9 @@ def test_a_view_keeps_its_positions(run, tmp_path: Path, stored_format: int, sum
 
 @pytest.mark.parametrize(
     ("name", "stored_format", "size"),
-    [("getQueryStatus", 6, "3"), ("getQueryStatus", 7, "0"), ("getStreamGraphMeta", 7, "3")],
+    [("getQueryStatus", 6, "3"), ("getQueryStatus", 7, "3"), ("getStreamGraphMeta", 7, "3")],
 )
-def test_a_view_outranks_only_a_newer_builtin(run, tmp_path: Path, name: str, stored_format: int, size: str) -> None:
+def test_a_view_outranks_the_builtin_of_its_name(run, tmp_path: Path, name: str, stored_format: int, size: str) -> None:
     for view, body in [(name, "1 2 3"), ("caller", f"{name}()")]:
         text = f"// function view {view} function 0 admin\ndef {view}() {{ return {body} }}\n"
         (tmp_path / f"functionViews/{view}.dos").write_text(f"{text}// read by the rules of format {stored_format}\n")

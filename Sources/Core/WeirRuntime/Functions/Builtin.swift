@@ -87,7 +87,7 @@ package typealias ScalarFunction = @Sendable (RawCell) -> RawCell
 /// The declaration of a built-in function. Its description and examples are in `Sources/Libraries/CWeir/Topics`.
 ///
 /// A class, because the start joins the lists of all families, which then copies no declaration. Modifiers such as
-/// `givingWay` complete a new declaration and return it.
+/// `pure` complete a new declaration and return it.
 package final class Builtin: @unchecked Sendable {
   // Unchecked: the modifiers run only while the list of a family is made.
   package typealias Body = @Sendable (borrowing Call) throws -> Cell

@@ -200,7 +200,7 @@ extension SessionContext {
     else {
       throw KernelError.type("only a function that a script defines under a name can be kept, got `\(function.name)`")
     }
-    guard !catalog.reserves(name) else {
+    guard catalog.function(name) == nil else {
       throw KernelError(
         .name, "a function view cannot have the name of the built-in function `\(name)`", hint: "choose another name")
     }
@@ -288,12 +288,10 @@ extension SessionContext {
     }
   }
 
-  /// The built-in called `name`, or a function view of that name that is older than the built-in.
+  /// The built-in called `name`, or a function view of that name. No new view can have such a name.
   func builtinOrOlderView(named name: String) -> Function? {
     guard let builtin = catalog.function(name) else { return nil }
-    guard let format = AddedBuiltins.formats[name], let view = keptView(name), !view.isModule,
-      view.unit.legacy.precedes(format: format)
-    else { return builtin }
+    guard let view = keptView(name), !view.isModule else { return builtin }
     return define(name, from: view.unit)
   }
 

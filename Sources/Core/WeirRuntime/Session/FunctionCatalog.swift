@@ -88,8 +88,8 @@ package final class FunctionCatalog: Sendable {
     }
   }
 
-  /// Whether the name is that of a built-in of DolphinDB's manual. No class or function view can have it, and a
-  /// function of a script gets a hint.
+  /// Whether the name is that of a built-in of DolphinDB's manual. No class can have it, and a function of a
+  /// script gets a hint.
   func reserves(_ name: String) -> Bool { positions[name] != nil && !isUnlisted(name) }
 
   /// Whether the documentation has a function of this name.
