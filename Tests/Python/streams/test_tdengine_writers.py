@@ -37,27 +37,19 @@ def rows(weir: Server, text: str) -> list[Any]:
 # Lines
 
 
-def test_two_backslashes_are_one_unless_only_the_former_reading_is_valid(weir: Server) -> None:
-    write(weir, r"disk,path=C:\\,pc=a\\b free=5i 1" + "\n" + r"old,note=a\\ b v=1 1")
+def test_two_backslashes_are_one(weir: Server) -> None:
+    write(weir, r"disk,path=C:\\,pc=a\\b free=5i 1")
     assert rows(weir, "select path, pc from disk") == [["C:\\", "a\\b"]]
-    assert rows(weir, "select note from old") == [["a\\ b"]]
 
 
-def test_a_series_of_an_earlier_release_keeps_its_table(weir: Server) -> None:
+def test_a_series_of_an_earlier_release_keeps_its_table_unless_it_has_two_backslashes(weir: Server) -> None:
     rows(weir, "create stable m (_ts timestamp, v double) tags (who nchar(16), `B` nchar(4), a nchar(4))")
     # These are the names and tags that release 0.8.0 gives to the two series.
     rows(weir, r"create table t_0d0bf2298101b30af4991bafc12ce11d using m (who) tags ('x\\\\y')")
     rows(weir, "create table t_d6046c82a0cdd3d87f34446d72fe55ab using m (`B`, a) tags ('1', '2')")
     write(weir, r"m,who=x\\y v=1 1" + "\nm,a=2,B=1 v=2 1")
-    assert rows(weir, "select count(*) from information_schema.ins_tables where stable_name = 'm'") == [[2]]
-    assert rows(weir, "select who, v from m order by v") == [[r"x\\y", 1], [None, 2]]
-
-
-def test_a_child_that_a_tag_has_named_in_an_earlier_release_keeps_its_lines(weir: Server) -> None:
-    # Release 0.8.0 gave this name and tag to the line with two backslashes.
-    write(weir, r"m,who=x\\\\y v=1 1", "&table_name_key=who")
-    write(weir, r"m,who=x\\y v=2 2" + "\n" + r"m,who=x\\z v=3 3", "&table_name_key=who")
-    assert rows(weir, "select tbname, v from m order by v") == [[r"x\\y", 1], [r"x\\y", 2], [r"x\z", 3]]
+    assert rows(weir, "select count(*) from information_schema.ins_tables where stable_name = 'm'") == [[3]]
+    assert rows(weir, "select who, v from m order by v") == [[r"x\y", 1], [None, 2]]
 
 
 def test_a_child_has_the_name_that_tdengine_gives(weir: Server) -> None:

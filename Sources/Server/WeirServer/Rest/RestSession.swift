@@ -97,17 +97,15 @@ final class RestSession: Sendable {
       guard let database = database ?? session.timeSeriesDatabase else {
         throw KernelError(.name, "Database not specified", rule: .databaseInUse)
       }
-      let key: String? = tableNameKey.isEmpty ? nil : tableNameKey
-      var batch = try parse(bytes, as: format, for: (database, key, session))
-      batch.tableNameKey = key
+      var batch = try parse(bytes, as: format, now: session.host.clock.wallNanoseconds())
+      batch.tableNameKey = tableNameKey.isEmpty ? nil : tableNameKey
       batch.ttlDays = Int64(ttlDays)
       try asJob("line protocol into \(database)", in: session) { try batch.write(to: database, in: session) }
       return batch.pointCount
     }
   }
 
-  private func parse(_ bytes: [UInt8], as format: PointFormat, for target: LineParser.Target) throws -> LineBatch {
-    let now: Int64 = target.session.host.clock.wallNanoseconds()
+  private func parse(_ bytes: [UInt8], as format: PointFormat, now: Int64) throws -> LineBatch {
     switch format {
     case .telnet: return try OpenTSDBParser.batch(telnet: bytes, now: now)
     case .json: return try OpenTSDBParser.batch(json: bytes, now: now)
@@ -116,7 +114,7 @@ final class RestSession: Sendable {
       guard let unit = LineParser.nanoseconds(inPrecision: precision) else {
         throw KernelError.value("the precision is ns, u, ms, s, m or h, not `\(precision.prefix(16))`")
       }
-      return try port.withParser { try $0.parse(bytes, unit: unit, now: now, for: target) }
+      return try port.withParser { try $0.parse(bytes, unit: unit, now: now) }
     }
   }
 

@@ -9,9 +9,6 @@ import WeirTables
 /// A parser remembers the series of earlier batches, so that a known one costs a single lookup. One thread at a time
 /// uses it.
 package final class LineParser {
-  /// Where the points will go. See `LineBatch.tableNameKey`.
-  package typealias Target = (database: String, tableNameKey: String?, session: SessionContext)
-
   private var all: [LineSeries] = []
   /// Indices in `all`, by the hash of the key. After a collision the later one replaces the earlier one.
   private var known: [UInt64: Int] = [:]
@@ -44,9 +41,8 @@ package final class LineParser {
   /// - Parameters:
   ///   - unit: the nanoseconds in the unit of timestamps.
   ///   - now: the time of the first line without a timestamp, in nanoseconds. Each further one is a nanosecond later.
-  ///   - target: the database that will get the points. It decides what two backslashes mean in its older series.
   /// - Throws: `.value` with the number of the first invalid line.
-  package func parse(_ text: [UInt8], unit: Int64, now: Int64, for target: Target? = nil) throws -> LineBatch {
+  package func parse(_ text: [UInt8], unit: Int64, now: Int64) throws -> LineBatch {
     if knownBytes > Self.knownBytesMax {
       (all, known, successors) = ([], [:], [])
       (previous, knownBytes) = (0, 0)
@@ -55,15 +51,11 @@ package final class LineParser {
     // Every scan stops at a newline, so none needs to compare with the end.
     let text = text.last == LineScanner.newline ? text : text + [LineScanner.newline]
     var (batch, indices) = (LineBatch(), [ByteKey: Int]())
-    var (escapes, arrival) = (FormerEscapes(unit: unit, target: target), now)
-    let hasBackslash: Bool = text.withUnsafeBufferPointer { text in
-      text.baseAddress.flatMap { memchr($0, Int32(LineScanner.backslash), text.count) } != nil
-    }
+    var arrival = now
     try LineScanner.scanning(text) { scanner in
       while scanner.beginLine() {
         try Interruption.check(atRow: scanner.line)
-        let series =
-          try (hasBackslash ? escapes.readSeries(&scanner) : nil) ?? series(try scanner.seriesKey(), &scanner)
+        let series = try series(try scanner.seriesKey(), &scanner)
         if series.use.batch != batchNumber { add(series, to: &batch, &indices, line: scanner.line) }
         let measurement = batch.measurements[series.use.measurement]
         try readFields(&scanner, into: measurement)

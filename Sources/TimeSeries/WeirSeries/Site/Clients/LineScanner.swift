@@ -17,8 +17,6 @@ struct LineScanner {
   private let powers: UnsafePointer<Double>
   /// The number of the current line, from 1.
   private(set) var line = 0
-  /// Whether two backslashes in a name are one. Releases before 0.9.0 kept both, and let the second one escape.
-  var pairsBackslashes = true
 
   static let newline = UInt8(ascii: "\n")
   static let backslash = UInt8(ascii: "\\")
@@ -41,16 +39,6 @@ struct LineScanner {
     var scanner = self
     scanner.position = token.baseAddress ?? position
     return scanner
-  }
-
-  /// Whether the rest of the line has two backslashes in a row.
-  var hasBackslashPair: Bool {
-    var next = position
-    while next.pointee != Self.newline {
-      if next.pointee == Self.backslash, next[1] == Self.backslash { return true }
-      next += 1
-    }
-    return false
   }
 
   func error(_ text: String) -> KernelError { LineBatch.error(inLine: line, text) }
@@ -82,14 +70,12 @@ struct LineScanner {
 
   // MARK: Names
 
-  private func isPaired(_ byte: UInt8) -> Bool { byte == Self.backslash && pairsBackslashes }
-
   /// Reads the measurement and the tags, and the blanks after them.
   mutating func seriesKey() throws -> TextBytes {
     let start = position
     var next = start
     while next.pointee != Self.newline, next.pointee != UInt8(ascii: " ") {
-      next += next.pointee == Self.backslash && (next[1] == UInt8(ascii: " ") || isPaired(next[1])) ? 2 : 1
+      next += next.pointee == Self.backslash && (next[1] == UInt8(ascii: " ") || next[1] == Self.backslash) ? 2 : 1
     }
     position = next
     skipBlanks()
@@ -106,7 +92,7 @@ struct LineScanner {
     let start = position
     var next = start
     while next.pointee != Self.newline, !isSeparator(next.pointee) {
-      next += next.pointee == Self.backslash && (isSeparator(next[1]) || isPaired(next[1])) ? 2 : 1
+      next += next.pointee == Self.backslash && (isSeparator(next[1]) || next[1] == Self.backslash) ? 2 : 1
     }
     position = next
     return TextBytes(start: start, count: next - start)
@@ -126,7 +112,7 @@ struct LineScanner {
 
   /// A name or the value of a tag without its escapes. A measurement has no escape for `=`.
   func plain(_ word: TextBytes, isMeasurement: Bool = false) -> [UInt8] {
-    Self.unescaped(word, escaping: (isMeasurement ? ", " : ", =") + (pairsBackslashes ? "\\" : ""))
+    Self.unescaped(word, escaping: isMeasurement ? ", \\" : ", =\\")
   }
 
   /// The name of a column from the key of a tag or field.
