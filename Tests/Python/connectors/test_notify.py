@@ -78,34 +78,6 @@ def test_the_json_of_an_interval(receiver, tmp_path):
     )
 
 
-@pytest.mark.parametrize(
-    ("trigger", "expected"),
-    [
-        (
-            "state_window(v > 1)",
-            [
-                {"prevState": None, "curState": False},
-                {"curState": False, "nextState": True},
-                {"prevState": False, "curState": True},
-            ],
-        ),
-        (
-            "event_window(start with v < 0 or v = 2 end with v = 3)",
-            [
-                {"triggerCondition": {"conditionIndex": 1, "fieldValue": {"v": 2}}},
-                {"triggerCondition": {"conditionIndex": 0, "fieldValue": {"v": 3}}},
-            ],
-        ),
-    ],
-)
-def test_the_legacy_members_of_state_and_event_windows(receiver, tmp_path, trigger, expected):
-    script = f"create stream s {trigger} from d notify('{receiver.start().url}') on (window_open | window_close);\n"
-    options = allowing(tmp_path, receiver.port, more="notifyFormat=legacy")
-    printed(tmp_path, TABLES + script + insert(1) + insert(2) + insert(3), *options)
-    events = sorted(receiver.wait(len(expected)), key=lambda event: event["windowStart"])
-    assert [{name: event[name] for name in wanted} for event, wanted in zip(events, expected, strict=True)] == expected
-
-
 def test_a_period_needs_no_statement(server, receiver, tmp_path):
     server.start(*allowing(tmp_path, receiver.start().port))
     run(server, TABLES + f"create stream s period(100a) notify('{receiver.url}');")

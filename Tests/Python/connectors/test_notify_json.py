@@ -18,7 +18,6 @@ from peers import Receiver, allowing, printed, weir
 
 BOTH = "on (window_open | window_close)"
 START = "create database p; use p; create table m (ts timestamp, v int, w int);\n"
-LEGACY = "notifyFormat=legacy"
 
 
 @pytest.fixture
@@ -32,10 +31,10 @@ def receiver():
 def events(receiver, tmp_path):
     """Runs a script in which NOTIFY stands for the clause, and returns all events that have arrived."""
 
-    def run(script, *options, setting=""):
+    def run(script, *options):
         script = script.replace("NOTIFY", f"notify('{receiver.url}')")
         script += "\nprint(exec sum(notify_sent + notify_queued) from information_schema.ins_streams)"
-        lines = printed(tmp_path, script, *allowing(tmp_path, receiver.port, more=setting), *options)
+        lines = printed(tmp_path, script, *allowing(tmp_path, receiver.port), *options)
         return receiver.wait(int(float(lines[-1])))
 
     return run
@@ -60,22 +59,11 @@ def test_the_members_of_the_server_stand_beside_the_legacy_ones(events, receiver
     assert re.fullmatch(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", receiver.messages[0]["messageId"])
 
 
-@pytest.mark.parametrize(("first", "second", "name"), [(LEGACY, "", "s"), ("", LEGACY, "p.s")])
-def test_a_stream_keeps_the_format_of_its_creation(events, receiver, first, second, name):
-    events(HOT, "--home", "home", setting=first)
-    events("flush database p;", "--home", "home", setting=second)
-    opening, closing = events(HEAT, "--home", "home", setting=second)
-    assert receiver.messages[0]["streams"][0]["streamName"] == name
-    if first == LEGACY:
-        assert opening["triggerCondition"] == {"conditionIndex": 1, "fieldValue": {"v": 95}}
-        assert closing["result"] == {"ts": 1000, "top": 95}
-        assert not {"windowIndex", "triggerTableName"} & set(closing)
-
-
-def test_an_unknown_format_is_an_error(tmp_path):
-    script = START + "create stream s period(1h) notify('ws://127.0.0.1:1')"
-    answer = weir(tmp_path, script, *allowing(tmp_path, 1, more="notifyFormat=old"))
-    assert answer.returncode == 1 and "notifyFormat must be tdengine or legacy" in answer.stderr
+def test_a_stream_keeps_the_format_of_its_creation(events, receiver):
+    events(HOT, "--home", "home")
+    events("flush database p;", "--home", "home")
+    events(HEAT, "--home", "home")
+    assert receiver.messages[0]["streams"][0]["streamName"] == "p.s"
 
 
 @pytest.mark.parametrize("listed", ["", "on (on_time)", "on (window_close)", BOTH])
@@ -151,10 +139,9 @@ def test_a_condition_keeps_the_matching_rows(events, condition):
     assert members(found, "result") == [({"data": rows, "curSize": 2, "curOffset": 0, "finish": True},)]
 
 
-@pytest.mark.parametrize(("setting", "expected"), [("", ["WINDOW_OPEN", "WINDOW_CLOSE"]), (LEGACY, ["WINDOW_CLOSE"])])
-def test_a_condition_tests_only_the_events_with_a_result(events, setting, expected):
+def test_a_condition_tests_only_the_events_with_a_result(events):
     script = HOT.replace(BOTH, BOTH + " where max(v) > 90") + HEAT
-    assert [event["eventType"] for event in events(script, setting=setting)] == expected
+    assert [event["eventType"] for event in events(script)] == ["WINDOW_OPEN", "WINDOW_CLOSE"]
 
 
 def test_an_empty_result_and_a_column_called_data(events):
@@ -251,3 +238,25 @@ def test_the_streams_of_format_5_keep_their_json(receiver, tmp_path):
         "nextState": 2,
         "result": [{"ts": 1000, "d": 1.25}, {"ts": 2000, "d": 2.5}],
     }
+
+
+def test_streams_that_were_stored_under_the_legacy_setting_keep_its_members(receiver, tmp_path):
+    sample = Path(__file__).parents[2] / "StoredFormats/notices"
+    (tmp_path / "home").mkdir()
+    subprocess.run(["tar", "-C", tmp_path / "home", "-xzf", sample / "home-10.tar.gz"], check=True)
+    receiver.stop()
+    receiver.port = int((sample / "weir.cfg").read_text().rsplit(":", 1)[1])
+    receiver.start()
+    script = "".join(f"insert into p.m values ({v * 1000}, {v});" for v in (1, 2, 3))
+    printed(tmp_path, script, "--config", sample / "weir.cfg", "--home", "home")
+    found = sorted(receiver.wait(5), key=lambda event: event["windowStart"])
+    states = [event for event in found if event["triggerType"] == "State"]
+    assert members(states, "prevState", "curState", "nextState") == [
+        (None, False, None),
+        (None, False, True),
+        (False, True, None),
+    ]
+    assert [event["triggerCondition"] for event in found if event not in states] == [
+        {"conditionIndex": 1, "fieldValue": {"v": 2}},
+        {"conditionIndex": 0, "fieldValue": {"v": 3}},
+    ]

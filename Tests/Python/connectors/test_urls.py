@@ -201,10 +201,8 @@ def test_an_upload_that_fails_inside_a_200_is_aborted(web, tmp_path):
     assert web.requests[4][:2] == ("DELETE", "/b/d%3D1/a?uploadId=u%2B1")
 
 
-def test_a_local_file_keeps_its_name(web, tmp_path):
+def test_a_local_folder_hides_no_url(web, tmp_path):
     (tmp_path / "s3:/b").mkdir(parents=True)
     (tmp_path / "s3:/b/a.csv").write_text("a\n7\n")
-    run = weir(tmp_path, 'sum(loadText("s3://b/a.csv").a)')
-    assert run.stdout == "7\n" and "the local folder 's3:'" in run.stderr and web.requests == []
-    printed(tmp_path, 'rmdir("s3://b", true)')
-    assert not (tmp_path / "s3:/b").exists()
+    assert printed(tmp_path, 'sum(loadText("./s3:/b/a.csv").a)') == ["7"] and web.requests == []
+    assert weir(tmp_path, 'sum(loadText("s3://b/a.csv").a)').stdout != "7\n" and web.requests != []

@@ -297,7 +297,7 @@ def test_a_second_writer_of_a_partition_waits_for_its_timeout(tmp_path):
                 assert not wait([write], 0.1).done
             finally:
                 may_end.set()
-        assert isinstance(caught.value, dbapi.DataError) and caught.value.cause == "write-conflict"
+        assert not isinstance(caught.value, dbapi.DataError) and caught.value.cause == "write-conflict"
         assert (update.result().rowcount, write.result().rowcount) == (1, 1)
         assert first.execute("select v from p").fetchall() == [(3,), (2,)]
 

@@ -188,7 +188,7 @@ def test_hours_expire_at_a_later_level(tmp_path):
 def test_an_invalid_policy_is_rejected(tmp_path, arguments, words):
     script = f'db = database("dfs://d", VALUE, [today()]); setRetentionPolicy({arguments})'
     assert words in weir(tmp_path, script, ENABLED, status=1).stderr
-    assert words in weir(tmp_path, script).stderr
+    assert words in weir(tmp_path, script, status=1).stderr
 
 
 @pytest.mark.skipif(int(os.environ.get("WEIR_TEST_SCALE", 1)) <= 1, reason="writes 500 MB")

@@ -60,22 +60,15 @@ extension StandardCatalog {
   private static func setRetentionPolicy(_ call: borrowing Call) throws {
     let database = try DatabasePaths.database(call, 0)
     try database.requireManagement()
-    func store() throws {
-      let cold = call.has(3) && !call[3].isVoid ? try call.int(3) : nil
-      try database.setRetention(
-        RetentionPolicy(hours: try call.int(1), level: try call.int(2, default: 0), hoursToColdVolume: cold))
-    }
+    let cold = call.has(3) && !call[3].isVoid ? try call.int(3) : nil
+    let policy = RetentionPolicy(hours: try call.int(1), level: try call.int(2, default: 0), hoursToColdVolume: cold)
     let site = call.session.site
     guard site.settings.configuration.enablesRetention else {
-      var notice = "no partition expires without the setting `enableRetention=true`"
-      // Without the setting, scripts may rely on any arguments being accepted.
-      do { try store() } catch let error as KernelError where error.kind != .io && error.kind != .interrupted {
-        notice += ", and this policy is not stored: \(error.text)"
-      }
-      return call.warn([notice])
+      try database.setRetention(policy)
+      return call.warn(["no partition expires without the setting `enableRetention=true`"])
     }
     try call.warnOfIgnored(["hoursToColdVolume"], "there are no cold volumes")
-    try store()
+    try database.setRetention(policy)
     try call.session.databases.dropExpiredPartitions(of: database, by: site.host.clock)
   }
 

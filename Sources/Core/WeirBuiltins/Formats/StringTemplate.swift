@@ -23,10 +23,8 @@ struct StringTemplate {
   private var parts: [(literal: [UInt8], placeholder: Placeholder)] = []
   /// The literal bytes after the last placeholder.
   private var ending: [UInt8] = []
-  /// The error of an incomplete placeholder. It is thrown for the first text, so that an empty vector gives none.
-  private var failure: (any Error)?
 
-  init(_ text: String) {
+  init(_ text: String) throws {
     characters = Array(text)
     var index = 0
     while let character = current(index) {
@@ -35,10 +33,7 @@ struct StringTemplate {
         ending += character.utf8
         if character == "%" { index += 1 }
       } else {
-        do { parts.append((ending, try read(&index))) } catch {
-          failure = error
-          return
-        }
+        parts.append((ending, try read(&index)))
         ending = []
       }
     }
@@ -71,7 +66,6 @@ struct StringTemplate {
   }
 
   private func fill(_ call: borrowing Call, row: Int?, into result: inout [UInt8]) throws {
-    if let failure { throw failure }
     var next = 1
     for (literal, placeholder) in parts {
       result += literal

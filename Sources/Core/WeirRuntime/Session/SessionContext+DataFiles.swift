@@ -5,12 +5,6 @@ extension SessionContext {
   /// - Throws: `.unsupported` for a host that the session may not reach; `.value` for an invalid URL.
   package func dataFile(_ name: String) throws -> DataFile {
     guard URLPath.isSupported(name), let open = catalog.urls else { return DataFile(name, on: host.disk) }
-    // A local folder may have a name such as `s3:`, as a backup makes it.
-    let folder = String(name.prefix { $0 != "/" })
-    if !isRemote, try host.disk.exists(folder), try host.disk.exists(name) {
-      site.notifyOnce(["'\(name)' is taken from the local folder '\(folder)'; rename that folder to use the URL"])
-      return DataFile(name, on: host.disk)
-    }
     if let held = heldFile, held.name == name, held.isRemote == isRemote { return held.file }
     return try open(name, self)
   }

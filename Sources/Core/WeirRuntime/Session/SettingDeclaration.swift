@@ -99,9 +99,6 @@ package struct SettingDeclaration: Sendable {
       "notifyTimeout", "60000",
       "The milliseconds after which `notify` repeats a message that the receiver has not confirmed."),
     Self(
-      "notifyFormat", "tdengine",
-      "With `legacy`, new streams send [the JSON of release 0.4.0](upgrading.md#the-legacy-format-of-notifications)."),
-    Self(
       "ttlChangeOnWrite", "false",
       "Whether the [`ttl` of a table](tdengine.md#tables-that-expire) counts from its last change, not its creation."),
     Self("ttlUnit", "86400", "The number of seconds that `ttl 1` stands for."),

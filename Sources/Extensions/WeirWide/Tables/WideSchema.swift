@@ -108,13 +108,9 @@ struct WideManifest {
     encoder.add(UInt8(changelog.hours))
     encoder.add(changelog.startTime)
     encoder.add(changelog.keptFrom)
-    // A table that the first format can describe keeps it, so that earlier releases can open the table.
-    let isFirstFormat = schema.automaticKey == nil && options == WideOptions(versionsMax: options.versionsMax)
-    if !isFirstFormat {
-      encoder.add(UInt8(schema.automaticKey ?? 0))
-      options.encode(to: &encoder)
-    }
-    let bytes = ManifestFile.framed(encoder.bytes, kind: isFirstFormat ? "weirwid1" : "weirwid2")
+    encoder.add(UInt8(schema.automaticKey ?? 0))
+    options.encode(to: &encoder)
+    let bytes = ManifestFile.framed(encoder.bytes, kind: "weirwid2")
     try home.disk.commit(bytes, to: Self.path(in: directory))
     home.inventory.add(Self.path(in: directory), of: Self.owner(in: directory), as: .manifest)
   }

@@ -63,10 +63,6 @@ class NotSupportedError(DatabaseError):
     __module__ = "weir.dbapi"
 
 
-class WriteConflict(OperationalError, DataError):
-    """Another writer has held a partition for longer than the `timeout`. Programs may catch it as a `DataError`."""
-
-
 _CLASSES: dict[str, type[Error]] = {
     **dict.fromkeys(["syntax", "name", "arguments", "immutable", "operator"], ProgrammingError),
     **dict.fromkeys(["type", "shape", "value", "range", "overflow"], DataError),
@@ -84,6 +80,6 @@ def translated() -> Iterator[None]:
         raise
     except _errors.Error as error:
         is_conflict: bool = error.cause == "write-conflict"
-        own = (WriteConflict if is_conflict else _CLASSES.get(error.kind, OperationalError))(str(error))
+        own = (OperationalError if is_conflict else _CLASSES.get(error.kind, OperationalError))(str(error))
         vars(own).update(vars(error))
         raise own from error.__cause__

@@ -17,7 +17,7 @@ final class EventBuilder {
 
   func build() throws -> SeriesStream {
     let source = try source()
-    let format = event.notice == nil ? .tdengine : try NoticeFormat(site.site.settings.configuration)
+    let format = NoticeFormat.tdengine
     let plan = try plan(source, format)
     try checkNotice(of: plan)
     if plan.query != nil, create.target == nil, !plan.options.notifiesOnly {

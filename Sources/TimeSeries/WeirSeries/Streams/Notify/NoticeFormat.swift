@@ -1,7 +1,7 @@
 import WeirHost
 import WeirRuntime
 
-/// The JSON that a stream sends. It is chosen at `create stream`, and stored with the statement.
+/// The JSON that a stream sends. It is stored with the statement, so an old stream keeps its format.
 enum NoticeFormat: String {
   /// The JSON of TDengine's server, with the members of `legacy` that do not collide with it.
   case tdengine
@@ -9,16 +9,6 @@ enum NoticeFormat: String {
   case legacy
 
   private static let settingName = "notifyFormat"
-
-  /// The format of new streams.
-  /// - Throws: `.value` for an unknown one.
-  init(_ configuration: Configuration) throws {
-    let name = configuration.values[Self.settingName] ?? Self.tdengine.rawValue
-    guard let format = Self(rawValue: name) else {
-      throw KernelError.value("the configuration's \(Self.settingName) must be tdengine or legacy, got `\(name)`")
-    }
-    self = format
-  }
 
   /// The format of a stored stream. Earlier releases stored none.
   init(storedIn definition: JournalStatement) throws {
