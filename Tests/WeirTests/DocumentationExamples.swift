@@ -106,7 +106,6 @@ import Weir
 
   @Test func functions() throws {
     let session = Session()
-    if case .number(let number) = 2.5.scalarElement { print(number) }
     try session.register("half") { (number: Double) in number / 2 }
     try session.register("fee(amount, [rate])") { (amount: Double, rate: Double?) in amount * (rate ?? 0.001) }
     try session.register("spread(bid, ask, [scale=1])") { arguments in

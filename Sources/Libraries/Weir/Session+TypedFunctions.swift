@@ -12,21 +12,20 @@ extension Session {
   ///   - signature: as for a function of `Value`s, or the name alone.
   ///   - body: an optional parameter gets nil for a null or an omitted argument. Where another parameter would get a
   ///     null, the result is null without a call. Scalars are repeated beside vectors, which must have one length.
-  /// - Throws: `WeirError` of kind `syntax` for an invalid signature, `arguments` when `body` has other parameters.
+  /// - Throws: `WeirError` of kind `syntax` for an invalid signature, `arguments` when `body` has other parameters,
+  ///   and `type` for a result whose `fieldType` is nil.
   @_disfavoredOverload
-  public func register<each Argument: ScalarConvertible, Result: ScalarConvertible>(
+  public func register<each Argument: FieldConvertible, Result: FieldConvertible>(
     _ signature: String, _ body: @escaping @Sendable (repeat each Argument) throws -> Result
   ) throws {
-    var types: [(any FieldScalar.Type)?] = []
-    for type in repeat (each Argument).self { types.append(type as? any FieldScalar.Type) }
-    let fieldType = (Result.self as? any FieldScalar.Type)?.fieldType
-    // A program may have its own conformance of `Date` or `Decimal`, with another type.
-    let givesFields = fieldType?.description == Result.scalarType
-    try register(signature, types, giving: Result.scalarType, asFields: givesFields) { row in
+    var types: [ValueType?] = []
+    for type in repeat (each Argument).self { types.append(type.fieldType) }
+    guard let resultType = Result.fieldType else {
+      throw WeirError(kind: "type", message: "\(Result.self) has no fixed type for a column of results")
+    }
+    try register(signature, types, giving: resultType.elementType) { row in
       do {
-        let result = try body(repeat try row.next((each Argument).self))
-        guard givesFields, let exact = result as? any FieldScalar else { return try row.add(result.scalarElement) }
-        try row.add(exact: try exact.field)
+        try row.add(try body(repeat try row.next((each Argument).self)).field)
       } catch is TypedRow.NullArgument {
         try row.add(.null)
       }
@@ -34,17 +33,14 @@ extension Session {
   }
 
   private func register(
-    _ signature: String, _ types: [(any FieldScalar.Type)?], giving resultName: String, asFields: Bool,
+    _ signature: String, _ types: [ValueType?], giving resultType: ElementType,
     _ body: @escaping @Sendable (TypedRow) throws -> Void
   ) throws {
     let parameters = types.indices.map { "x\($0 + 1)" }.joined(separator: ", ")
     let complete = signature.contains("(") ? signature : "\(signature)(\(parameters))"
-    guard let resultType = ElementType(named: resultName) else {
-      throw WeirError(kind: "type", message: "there is no type `\(resultName)`")
-    }
     let name = String(complete.prefix { $0 != "(" })
     let function = try HostFunction.make(complete) { arguments in
-      try TypedRow(of: name, arguments, types, giving: resultType, asFields: asFields).results(body)
+      try TypedRow(of: name, arguments, types, giving: resultType).results(body)
     }
     guard function.parameters.most == types.count else {
       throw WeirError(kind: "arguments", message: "`\(complete)` does not fit a closure of \(types.count) parameters")

@@ -11,8 +11,7 @@ final class TypedRow {
     /// A scalar is a vector of one element, with the stride 0.
     let vector: Vector
     let stride: Int
-    /// Nil for a type that is made from a `ScalarElement`.
-    let exactType: (any FieldScalar.Type)?
+    /// Nil unless the parameter takes the instants of a time-series query.
     let origin: ColumnOrigin?
   }
 
@@ -30,29 +29,25 @@ final class TypedRow {
   private var row: Int = 0
   private var position: Int = 0
 
-  /// - Parameter asFields: whether the results are those of a `FieldScalar`.
-  init(
-    of function: String, _ values: [Value?], _ types: [(any FieldScalar.Type)?], giving type: ElementType,
-    asFields: Bool
-  ) throws {
+  init(of function: String, _ values: [Value?], _ types: [ValueType?], giving type: ElementType) throws {
     self.function = function
-    for (index, exactType) in types.enumerated() {
+    for (index, wanted) in types.enumerated() {
       let value: Value = (index < values.count ? values[index] : nil) ?? .null
       guard value.form == .scalar || value.form == .vector else {
         throw KernelError.type("\(function): argument \(index + 1) must be a scalar or vector, got a \(value.form)")
       }
       let vector: Vector = try value.content.vector ?? Vector.repeating(value.content, count: 1)
-      let origin: ColumnOrigin? = exactType != nil && vector.type.hasDate ? try series?.origin(of: vector) : nil
-      parameters.append(
-        Parameter(vector: vector, stride: value.form == .vector ? 1 : 0, exactType: exactType, origin: origin))
+      let takesInstants: Bool = wanted?.elementType.hasDate != false && vector.type.hasDate
+      let origin: ColumnOrigin? = takesInstants ? try series?.origin(of: vector) : nil
+      parameters.append(Parameter(vector: vector, stride: value.form == .vector ? 1 : 0, origin: origin))
     }
     let counts: Set<Int> = Set(parameters.filter { $0.stride == 1 }.map(\.vector.count))
     guard counts.count <= 1 else { throw KernelError.shape("\(function): the vectors differ in length") }
     rowCount = counts.first
-    givesInstants = asFields && type == .timestamp
+    givesInstants = type == .timestamp
     column = try Vector.empty(
       givesInstants ? series?.timeType ?? type : type, capacity: counts.first ?? 1,
-      scale: asFields && type.isDecimal ? Self.resultScale : 0)
+      scale: type.isDecimal ? Self.resultScale : 0)
   }
 
   /// - Parameter body: reads the arguments of a row, and adds its result.
@@ -74,60 +69,42 @@ final class TypedRow {
 
   /// The next argument of the row.
   /// - Throws: `NullArgument`; `.type` for an element of another type.
-  func next<Argument: ScalarConvertible>(_ type: Argument.Type) throws -> Argument {
-    let (vector, index) = (parameters[position].vector, row * parameters[position].stride)
+  func next<Argument: FieldConvertible>(_ type: Argument.Type) throws -> Argument {
+    let parameter: Parameter = parameters[position]
+    let (vector, index) = (parameter.vector, row * parameter.stride)
     position += 1
-    if let exactType = parameters[position - 1].exactType, let argument = exact(exactType, as: type, at: index) {
-      return argument
-    }
+    let instant: Field? = parameter.origin.flatMap { Field(vector, at: index, from: $0, wanted: nil) }
+    let field: Field? = instant ?? Field(vector, at: index)
+    if let argument = field.flatMap(Argument.init(field:)) { return argument }
+    guard field != .null else { throw NullArgument() }
     let cell: Cell = vector.cell(at: index)
-    // A cell takes the empty string of a time-series table for null.
-    let isEmptyText: Bool = cell.isNull && vector.storage == .string && !vector.isNull(at: index)
-    if let element = isEmptyText ? .text("") : try Self.element(cell), let argument = Argument(element: element) {
-      return argument
+    // A number takes a time as the count of its units.
+    if cell.isScalar, cell.elementType.category == .temporal, let count = Argument(field: .integer(cell.rawInteger)) {
+      return count
     }
-    guard !cell.isNull || isEmptyText else { throw NullArgument() }
-    throw KernelError.type(
-      "\(function): argument \(position) must be \(type.scalarType), got \(ValueDescription.short(cell))")
-  }
-
-  /// - Precondition: both types are the same.
-  private func exact<Own: FieldScalar, Argument>(_ own: Own.Type, as type: Argument.Type, at index: Int) -> Argument? {
-    let (vector, origin) = (parameters[position - 1].vector, parameters[position - 1].origin)
-    let field: Field? = origin.flatMap { Field(vector, at: index, from: $0, wanted: nil) } ?? Field(vector, at: index)
-    return field.flatMap(Own.init(field:)).flatMap { $0 as? Argument }
-  }
-
-  private static func element(_ cell: borrowing Cell) throws -> ScalarElement? {
-    guard cell.isScalar else { return nil }
-    guard !cell.isNull else { return .null }
-    switch cell.elementType.category {
-    case .logical: return .bool(cell.rawInteger != 0)
-    case .integral, .temporal: return .integer(cell.rawInteger)
-    case .floating, .decimal: return .number(try cell.asDouble())
-    default: return cell.stringValue.map(ScalarElement.text)
+    // The shortest text of a number has none of the digits that its binary form adds.
+    if case .number(let number)? = field, type.fieldType == .decimal128,
+      let exact = try FixedDecimal("\(number)").map(Field.decimal)
+        ?? Field(try cell.cast(to: .decimal128, scale: number.magnitude < 1 ? Self.resultScale : 0)),
+      let decimal = Argument(field: exact)
+    {
+      return decimal
     }
+    let wanted: String = type.fieldType?.description ?? "\(type)"
+    throw KernelError.type("\(function): argument \(position) must be \(wanted), got \(ValueDescription.short(cell))")
   }
 
   // MARK: Results
 
-  func add(_ result: ScalarElement) throws {
-    switch result {
-    case .null: try column.append(.null(column.type, scale: column.scale))
-    case .bool(let flag): try column.append(.bool(flag))
-    case .integer(let integer):
-      if integer == .min { throw Value.nullInteger }
-      try column.append(.long(integer))
-    case .number(let number): try column.append(.double(number))
-    case .text(let text):
-      if series != nil, text.isEmpty, let strings = column as? StringVector { return try strings.appendEmptyText() }
-      try column.append(.string(text))
-    }
-  }
-
-  func add(exact result: Field) throws {
+  func add(_ result: Field) throws {
     var field: Field = result
-    if case .decimal(let number) = result { field = .decimal(number.rounded(toAtMost: column.scale)) }
+    switch result {
+    case .integer(.min): throw Value.nullInteger
+    case .decimal(let number): field = .decimal(number.rounded(toAtMost: column.scale))
+    case .text(let text) where series != nil && text.isEmpty:
+      if let strings = column as? StringVector { return try strings.appendEmptyText() }
+    default: break
+    }
     guard try !field.append(to: column) else { return }
     throw KernelError.range(
       "\(function): the result \(result.shortText) is out of the range of \(column.columnTypeName)")
