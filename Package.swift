@@ -53,6 +53,9 @@ let common: [SwiftSetting] =
 
 func libraries(_ names: String...) -> [LinkerSetting] { names.map { .linkedLibrary($0) } }
 
+/// The wheel contains these libraries, because its users may not have them.
+func bundled(_ name: String) -> [LinkerSetting] { libraries(isShared ? ":lib\(name).a" : name) }
+
 /// Loading Swift's shared libraries would take a third of a short run. Relocating the executable and searching its
 /// exported symbols would take another third. The price: only libraries, heap and stacks get random addresses.
 let quickStart: LinkerSetting = .unsafeFlags(
@@ -121,14 +124,19 @@ func dependency(_ name: String) -> Target.Dependency {
 var targets: [Target] = [
   cModule("CLibrary", in: "Core", linker: [.linkedLibrary("iconv", .when(platforms: [.macOS]))]),
   .systemLibrary(name: "CZlib", path: "Sources/Core/CZlib"),
+  .systemLibrary(name: "CDigests", path: "Sources/Core/CDigests"),
+  .systemLibrary(name: "CLZ4", path: "Sources/Core/CLZ4"),
+  .systemLibrary(name: "CZstd", path: "Sources/Core/CZstd"),
   cModule("CKernels", in: "Core", optimisedC),
   module(
     "WeirHost", in: "Core", standard, imports: ["CLibrary", "CZlib"], links: showsMutexes ? ["CVisibleMutex"] : []),
   module("WeirSyntax", in: "Core", hot, imports: ["CKernels"]),
-  module("WeirLog", in: "Core", standard, imports: ["WeirHost", "CKernels"]),
+  module("WeirLog", in: "Core", standard, imports: ["WeirHost", "CKernels", "CLZ4"], linker: bundled("lz4")),
   module("WeirTables", in: "Core", hot + padded, imports: ["WeirHost", "CKernels"]),
   module("WeirStorage", in: "Core", hot, imports: ["WeirTables", "WeirLog", "WeirHost", "CKernels"]),
-  module("WeirAnalytics", in: "Core", hot + padded, imports: ["WeirTables", "WeirHost", "CKernels"]),
+  module(
+    "WeirAnalytics", in: "Core", hot + padded, imports: ["WeirTables", "WeirHost", "CKernels", "CDigests"],
+    linker: bundled("md")),
   module(
     "WeirRuntime", in: "Core", hot + padded,
     imports: ["WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
@@ -195,8 +203,8 @@ var targets: [Target] = [
     "WeirArrow", in: "Extensions", hot,
     imports: [
       "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirLog", "WeirTables", "WeirHost",
-      "CWeir", "CKernels",
-    ]),
+      "CWeir", "CKernels", "CZstd",
+    ], linker: bundled("zstd")),
   module(
     "WeirSearch", in: "Extensions", hot,
     imports: [
@@ -222,18 +230,17 @@ var targets: [Target] = [
       "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
       "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries", "WeirStorage",
     ],
-    links: isShared ? ["CTermcap", "COlderGlibc", "CPlainFutex", "CLinkedZstd"] : [],
+    links: isShared ? ["CTermcap", "COlderGlibc", "CPlainFutex"] : [],
     linker: isShared ? [sharedLibrary] : []),
 
   cModule("CTLS", in: "Server"),
-  cModule("CPBKDF2", in: "Server", optimisedC),
   module(
     "WeirWire", in: "Server", hot,
     imports: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
   module(
     "WeirServer", in: "Server", standard,
     imports: [
-      "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS", "CPBKDF2",
+      "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS",
       "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams", "WeirWide", "WeirAdmin", "NIOCore",
       "NIOPosix", "NIOHTTP1", "WeirGraphs",
     ]),
@@ -268,7 +275,7 @@ var targets: [Target] = [
     ]),
   program(
     "WeirMain", at: "Sources/Command/WeirMain", imports: ["WeirCommand", "WeirHost"],
-    links: isStatic ? ["CLinkedTLS", "CLinkedZstd", "CNotices"] : [],
+    links: isStatic ? ["CLinkedTLS", "CNotices"] : [],
     linker: [isStatic ? .unsafeFlags(["-static-executable"]) : quickStart]),
 
   // The sources of the package in examples/embedding, built here too so that the library is compiled once for both.
@@ -329,7 +336,6 @@ if isShared {
   targets += ["CTermcap", "COlderGlibc", "CPlainFutex"].map { cModule($0, in: "Packaging") }
   products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
 }
-if isStatic || isShared { targets.append(cModule("CLinkedZstd", in: "Packaging", linker: libraries(":libzstd.a"))) }
 if showsMutexes { targets.append(.target(name: "CVisibleMutex", path: "Tests/CVisibleMutex")) }
 if isFuzzed {
   targets.append(

@@ -3,7 +3,6 @@
 // It prints a digest of the results of each kernel, which must not depend on the processor or on optimisation. Kernels
 // with code for one processor, or with fused multiply-add, are compared with plain loops instead.
 #include "CKernels.h"
-#include "CPBKDF2.h"
 #include <float.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -204,11 +203,6 @@ static void run_bytes(void) {
   const int16_t pattern[] = {WEIR_ANY_TEXT, 'a', WEIR_ONE_CHARACTER, 'b', 'b', WEIR_ANY_TEXT};
   weir_match_wildcards(spans, WEIR_SPAN_BATCH, pattern, 6, true, flags);
   digest("match_wildcards", flags, WEIR_SPAN_BATCH);
-
-  uint8_t sum[32];
-  memcpy(sum, text + 64, sizeof sum);
-  weir_pbkdf2_continue(text, sum, 100);
-  digest("pbkdf2", sum, sizeof sum);
 }
 
 int main(void) {

@@ -80,7 +80,7 @@ import WeirWire
     let exchange = ScramExchange(
       user: "user", clientNonce: "rOprNGfwEbeRWgbNEkqO", serverNonce: "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0", salt: salt,
       rounds: 4096)
-    let keys = ScramHashing().keys(of: "pencil", salt: salt, rounds: 4096)
+    let keys = try ScramHashing().keys(of: "pencil", salt: salt, rounds: 4096)
     let signature = try exchange.signature(forProof: "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=", keys: keys)
     #expect(signature == "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=")
   }

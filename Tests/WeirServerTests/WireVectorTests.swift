@@ -154,8 +154,8 @@ import WeirWire
   }
 
   @Test func expansionCountsAgainstTheLimit() {
-    // One byte and a match of 65,535 more: 65,536 empty strings in 262 bytes.
-    let block: [UInt8] = [0x1F, 0, 1, 0] + Array(repeating: 255, count: 256) + [236, 0]
+    // One byte, a match of 65,530 more, and the five plain bytes that end a block: 65,536 empty strings in 267 bytes.
+    let block: [UInt8] = [0x1F, 0, 1, 0] + Array(repeating: 255, count: 256) + [231, 0x50, 0, 0, 0, 0, 0]
     let blocks = Array(Array(repeating: Self.int(block.count) + block, count: 3).joined())
     func vector(rows: Int) -> [UInt8] {
       let kinds: [UInt8] = [0, 1, 255, 1, 18, 0, 0, 0]

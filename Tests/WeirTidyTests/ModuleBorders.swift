@@ -51,7 +51,10 @@ enum ModuleBorders {
   private static let systemImports: [String: Set<String>] = [
     "CLibrary": ["Glibc", "Musl", "Darwin"],
     "WeirHost": ["CLibrary", "CZlib"],
-    "WeirServer": ["CTLS", "CPBKDF2"],
+    "WeirServer": ["CTLS"],
+    "WeirAnalytics": ["CDigests"],
+    "WeirLog": ["CLZ4"],
+    "WeirArrow": ["CZstd"],
     "WeirFoundation": ["FoundationEssentials", "Foundation"],
   ]
 

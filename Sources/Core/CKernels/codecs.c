@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-void *(*weir_zstd_finder)(const char *name);
-
 #define UNLIKELY(condition) __builtin_expect(!!(condition), 0)
 
 static inline uint32_t load32(const uint8_t *bytes) { uint32_t word; memcpy(&word, bytes, 4); return word; }

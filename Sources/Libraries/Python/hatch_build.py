@@ -43,10 +43,11 @@ def compile_library(root: Path) -> Path:
             "Building Weir from source needs Swift 6.3 or newer, and there is no `swift` on the PATH. "
             "Install it from https://www.swift.org/install/, or install a wheel of weirdb, which needs no Swift."
         )
-    if not all(Path("/usr/include", header).exists() for header in ("histedit.h", "zlib.h", "zstd.h", "openssl/ssl.h")):
+    headers: tuple[str, ...] = ("histedit.h", "zlib.h", "sha2.h", "lz4.h", "zstd.h", "openssl/ssl.h")
+    if not all(Path("/usr/include", header).exists() for header in headers):
         raise SystemExit(
-            "Building Weir needs libedit, zlib, zstd and OpenSSL: "
-            "apt-get install libedit-dev zlib1g-dev libzstd-dev libssl-dev"
+            "Building Weir needs libedit, zlib, libmd, LZ4, zstd and OpenSSL: "
+            "apt-get install libedit-dev zlib1g-dev libmd-dev liblz4-dev libzstd-dev libssl-dev"
         )
     command = ["swift", "build", "-c", "release", "--product", "weir-shared", "-Xswiftc", "-gnone"]
     subprocess.run(command, cwd=root, env=os.environ | {"WEIR_SHARED": "1"}, check=True)

@@ -11,8 +11,8 @@
   F(BIO_ctrl) F(BIO_free) F(BIO_new) F(BIO_new_mem_buf) F(BIO_read) F(BIO_s_mem) F(BIO_write) \
   F(ERR_clear_error) F(ERR_peek_error) F(ERR_peek_last_error) F(ERR_reason_error_string) F(EVP_PKEY_free) \
   F(EVP_PKEY_CTX_free) F(EVP_PKEY_CTX_new) F(EVP_PKEY_CTX_set_rsa_padding) F(EVP_PKEY_Q_keygen) \
-  F(EVP_PKEY_decrypt) F(EVP_PKEY_decrypt_init) \
-  F(OPENSSL_init_ssl) F(PEM_read_bio_PrivateKey) F(PEM_read_bio_X509) F(PEM_write_bio_PUBKEY) \
+  F(EVP_PKEY_decrypt) F(EVP_PKEY_decrypt_init) F(EVP_sha256) \
+  F(OPENSSL_init_ssl) F(PEM_read_bio_PrivateKey) F(PEM_read_bio_X509) F(PEM_write_bio_PUBKEY) F(PKCS5_PBKDF2_HMAC) \
   F(SSL_CTX_check_private_key) F(SSL_CTX_ctrl) F(SSL_CTX_free) F(SSL_CTX_get_cert_store) F(SSL_CTX_load_verify_file) \
   F(SSL_CTX_new) F(SSL_CTX_set_default_verify_paths) F(SSL_CTX_set_num_tickets) F(SSL_CTX_set_options) \
   F(SSL_CTX_use_PrivateKey) F(SSL_CTX_use_certificate) \

@@ -36,7 +36,7 @@ static void load(void) {
 #define WEIR_TLS_LOAD(name) is_complete = is_complete && (ssl.name = (__typeof__(name) *)dlsym(library, #name));
     WEIR_TLS_FUNCTIONS(WEIR_TLS_LOAD)
     if (!is_complete) {
-      snprintf(load_failure.text, sizeof load_failure.text, "TLS needs OpenSSL 3 (package libssl3): %s", dlerror());
+      snprintf(load_failure.text, sizeof load_failure.text, "OpenSSL 3 (the package libssl3) is missing: %s", dlerror());
       return;
     }
   }
@@ -242,4 +242,14 @@ int weir_rsa_decrypt(weir_rsa_key *key, const void *block, void *buffer, int cou
   ssl.EVP_PKEY_CTX_free(context);
   ssl.ERR_clear_error();
   return is_good ? (int)length : -1;
+}
+
+// Passwords
+
+bool weir_pbkdf2_sha256(const void *password, int count, const unsigned char *salt, int salt_count, int rounds,
+                        unsigned char key[32], weir_tls_error *error) {
+  if (!is_loaded(error)) return false;
+  ssl.ERR_clear_error();
+  return ssl.PKCS5_PBKDF2_HMAC(password, count, salt, salt_count, rounds, ssl.EVP_sha256(), 32, key) ||
+         fail_with_reason(error);
 }

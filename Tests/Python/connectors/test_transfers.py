@@ -69,7 +69,7 @@ class Bucket(dict):
             self[key] = sent if method == "PUT" else b"".join(self.parts.values())
         elif key not in self:
             return 404, b""
-        return 200, self[key] if method == "GET" else b"</CompleteMultipartUploadResult>"
+        return 200, self[key] if method == "GET" else b"<CompleteMultipartUploadResult/>"
 
     def listing(self, prefix, is_delimited, start):
         entries = {}

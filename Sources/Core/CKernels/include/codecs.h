@@ -16,8 +16,3 @@ static inline size_t weir_snappy_bound(size_t size) { return size + size / 6 + 3
 
 /// Compresses fewer than 2^32 bytes, and returns the size of the block.
 size_t weir_snappy_compress(const void *source, size_t size, void *block);
-
-/// Finds a function of libzstd by its name. It is null unless the library is linked in: see `CLinkedZstd`.
-extern void *(*weir_zstd_finder)(const char *name);
-static inline bool weir_zstd_is_linked(void) { return weir_zstd_finder != NULL; }
-static inline void *weir_zstd_function(const char *name) { return weir_zstd_finder(name); }

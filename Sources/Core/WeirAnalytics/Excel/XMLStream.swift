@@ -2,14 +2,14 @@ import WeirHost
 import WeirTables
 
 /// Receives the elements of an XML document. Names come without their namespace prefix.
-protocol XMLHandler: AnyObject {
+package protocol XMLHandler: AnyObject {
   func begin(_ name: String, _ attributes: XMLAttributes) throws
   /// - Parameter text: the characters since the last tag.
   func end(_ name: String, text: [UInt8]) throws
 }
 
 /// The attributes of an element, which are valid during the call that gets them.
-struct XMLAttributes {
+package struct XMLAttributes {
   fileprivate let pairs: UnsafePointer<UnsafePointer<CChar>?>
 
   subscript(name: String) -> String? {
@@ -30,7 +30,7 @@ struct XMLAttributes {
 ///     let stream = try XMLStream(handler)
 ///     try stream.add(chunk)
 ///     try stream.finish()
-final class XMLStream {
+package final class XMLStream {
   private typealias Context = UnsafeMutableRawPointer
   private typealias Name = UnsafePointer<CChar>
   private typealias Begin = @convention(c) (Context, Name, UnsafePointer<Name?>) -> Void
@@ -55,7 +55,7 @@ final class XMLStream {
   private static let chunkBytes: Int = 128 << 10
 
   /// - Throws: `.unsupported` without the library.
-  init(_ handler: any XMLHandler) throws {
+  package init(_ handler: any XMLHandler) throws {
     self.handler = handler
     let library: DynamicLibrary = try Self.load()
     self.library = library
@@ -70,14 +70,16 @@ final class XMLStream {
 
   deinit { free(parser) }
 
-  private static func load() throws -> DynamicLibrary {
+  /// - Throws: `.unsupported` without the library.
+  @discardableResult
+  package static func load() throws -> DynamicLibrary {
     do {
       guard DynamicLibrary.isSupported else { throw KernelError.unsupported("this `weir` cannot load it") }
       return try DynamicLibrary("libexpat.so.1")
     } catch let error as KernelError {
       throw KernelError(
-        .unsupported, "a workbook needs the library Expat: \(error.text)",
-        hint: "install libexpat1, or save the sheet as CSV")
+        .unsupported, "workbooks and S3 need the library Expat: \(error.text)",
+        hint: "install libexpat1")
     }
   }
 
@@ -141,7 +143,7 @@ final class XMLStream {
   }
 
   /// - Throws: `.value` for invalid XML, and the errors of the handler.
-  func add(_ bytes: UnsafeRawBufferPointer) throws {
+  package func add(_ bytes: UnsafeRawBufferPointer) throws {
     for start in stride(from: 0, to: bytes.count, by: Self.chunkBytes) {
       try Interruption.check()
       let count: Int = min(Self.chunkBytes, bytes.count - start)
@@ -151,7 +153,7 @@ final class XMLStream {
     }
   }
 
-  func finish() throws { try check(parse(parser, nil, 0, 1)) }
+  package func finish() throws { try check(parse(parser, nil, 0, 1)) }
 
   private func check(_ status: Int32) throws {
     if let failure { throw failure }

@@ -49,7 +49,7 @@ package struct SaltedKeys: Sendable, Hashable {
 /// The hash functions for passwords, which a module above this one has.
 package protocol PasswordHashing: Sendable {
   /// Slow on purpose.
-  func keys(of password: String, salt: [UInt8], rounds: Int) -> SaltedKeys
+  func keys(of password: String, salt: [UInt8], rounds: Int) throws -> SaltedKeys
   /// Fast, and kept only in memory.
   func digest(of password: String, salt: [UInt8]) -> [UInt8]
 }

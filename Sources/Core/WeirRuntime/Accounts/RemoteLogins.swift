@@ -62,9 +62,9 @@ package final class RemoteLogins: Sendable {
   }
 
   /// Compares a password in constant time, without the delay of a failure.
-  package func verifies(_ user: String, password given: String) -> Bool {
+  package func verifies(_ user: String, password given: String) throws -> Bool {
     let known = credential(of: user)
-    return users.matches(given, known ?? .plain(given)) && known != nil
+    return try users.matches(given, known ?? .plain(given)) && known != nil
   }
 
   /// Compares in a time that depends on the length of `given` alone.

@@ -13,31 +13,31 @@ extension UserDirectory {
   func isFixed(_ name: String) -> Bool { settings.password != nil && RemoteLogins.defaultPasswords[name] != nil }
 
   /// Salted keys where accounts are kept in the home, else the password.
-  func credential(for password: String) -> Credential {
+  func credential(for password: String) throws -> Credential {
     guard isDurable, let hashing = settings.hashing else { return .plain(password) }
     let salt = (0..<Self.saltWords).flatMap { _ in withUnsafeBytes(of: host.entropy.nextSeed(for: "salt"), Array.init) }
     // An interrupted digest would be incomplete.
-    return StopFlag.watching(nil) {
-      let keys = hashing.keys(of: password, salt: salt, rounds: SaltedKeys.advisedRounds)
+    return try StopFlag.watching(nil) {
+      let keys = try hashing.keys(of: password, salt: salt, rounds: SaltedKeys.advisedRounds)
       verifiedPasswords.withLock { $0[keys] = hashing.digest(of: password, salt: salt) }
       return .salted(keys)
     }
   }
 
   /// Compares a password in constant time.
-  func matches(_ password: String, _ credential: Credential?) -> Bool {
+  func matches(_ password: String, _ credential: Credential?) throws -> Bool {
     switch credential {
     case nil: return false
     case .plain(let known)?: return RemoteLogins.areEqual(Array(password.utf8), Array(known.utf8))
-    case .salted(let keys)?: return StopFlag.watching(nil) { matches(password, keys: keys) }
+    case .salted(let keys)?: return try StopFlag.watching(nil) { try matches(password, keys: keys) }
     }
   }
 
-  private func matches(_ password: String, keys: SaltedKeys) -> Bool {
+  private func matches(_ password: String, keys: SaltedKeys) throws -> Bool {
     guard let hashing = settings.hashing else { return false }
     let digest = hashing.digest(of: password, salt: keys.salt)
     if let known = verifiedPasswords.withLock({ $0[keys] }) { return RemoteLogins.areEqual(digest, known) }
-    let derived = hashing.keys(of: password, salt: keys.salt, rounds: keys.rounds)
+    let derived = try hashing.keys(of: password, salt: keys.salt, rounds: keys.rounds)
     guard RemoteLogins.areEqual(derived.storedKey, keys.storedKey) else { return false }
     verifiedPasswords.withLock { $0[keys] = digest }
     return true
@@ -62,7 +62,7 @@ extension UserDirectory {
       return
     }
     // A start script knows only the password that it has given.
-    guard matches(password, account.declaredCredential) || matches(password, account.credential) else {
+    guard try matches(password, account.declaredCredential) || matches(password, account.credential) else {
       throw Self.wrongPassword
     }
   }
@@ -79,11 +79,11 @@ extension UserDirectory {
     if let old {
       let present = account.credential ?? RemoteLogins.defaultPasswords[name].map { Credential.plain($0) }
       let isLocal = Principal.current?.identity.isRemote != true
-      guard matches(old, present) || (isLocal && matches(old, account.declaredCredential)) else {
+      guard try matches(old, present) || (isLocal && matches(old, account.declaredCredential)) else {
         throw Self.wrongPassword
       }
     }
-    account.credential = credential(for: password)
+    account.credential = try credential(for: password)
   }
 
   private static let wrongPassword = KernelError.value("The user name or password is incorrect")

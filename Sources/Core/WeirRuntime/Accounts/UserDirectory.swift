@@ -176,8 +176,8 @@ package final class UserDirectory: Sendable {
       }
       for group in groups { try Self.require(group, in: state) }
       var account = stored ?? Account(created: host.clock.wallNanoseconds())
-      if !matches(password, account.declaredCredential) {
-        account.credential = credential(for: password)
+      if try !matches(password, account.declaredCredential) {
+        account.credential = try credential(for: password)
         if isStartScript { account.declaredCredential = account.credential }
       }
       account.isAdmin = isAdmin

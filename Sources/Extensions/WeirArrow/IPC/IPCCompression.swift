@@ -15,7 +15,7 @@ enum IPCCompression: Int {
   func compress(_ source: UnsafeRawBufferPointer, level: Int) throws -> [UInt8] {
     let size = [UInt8](littleEndian: source.count, width: 8)
     guard self == .zstd else { return size + Self.frame(of: source) }
-    return size + (try Zstd.library.compress(source, level: level))
+    return size + (try Zstd.compress(source, level: level))
   }
 
   private static func frame(of source: UnsafeRawBufferPointer) -> [UInt8] {
@@ -36,7 +36,7 @@ enum IPCCompression: Int {
     let count =
       switch self {
       case .lz4Frame: try Self.expandFrame(source, into: target)
-      case .zstd: try Zstd.library.decompress(source, into: target)
+      case .zstd: try Zstd.decompress(source, into: target)
       }
     guard count == target.count else { throw Self.damaged }
   }

@@ -16,8 +16,7 @@ enum ParquetCodec: Int32 {
   var isAvailable: Bool {
     switch self {
     case .lzo, .brotli: false
-    case .zstd: (try? Zstd.library) != nil
-    case .none, .snappy, .gzip, .lz4, .lz4Raw: true
+    case .none, .snappy, .gzip, .lz4, .lz4Raw, .zstd: true
     }
   }
 
@@ -46,7 +45,7 @@ enum ParquetCodec: Int32 {
       if isWhole { target.copyMemory(from: source) }
     case .snappy: isWhole = weir_snappy_decompress(source.baseAddress, source.count, target.baseAddress, target.count)
     case .gzip: isWhole = try GzipStream.decompress(source, into: target)
-    case .zstd: isWhole = try Zstd.library.decompress(source, into: target) == target.count
+    case .zstd: isWhole = try Zstd.decompress(source, into: target) == target.count
     case .lz4 where Self.decompressHadoopFrames(source, into: target): isWhole = true
     case .lz4, .lz4Raw: isWhole = LZ4Block.decompress(source, into: target) == target.count
     case .lzo, .brotli: throw KernelError.unsupported("Weir does not decompress \(name)")
@@ -63,8 +62,10 @@ enum ParquetCodec: Int32 {
         count = weir_snappy_compress(source.baseAddress, source.count, block.baseAddress)
       }
     case .gzip: return try GzipStream(compressing: true).compress(source, endsMember: true)
-    case .zstd: return try Zstd.library.compress(source, level: 3)
-    case .lz4Raw: return LZ4Block.compress(source) ?? LZ4Block.stored(source)
+    case .zstd: return try Zstd.compress(source, level: 3)
+    case .lz4Raw:
+      guard let block = LZ4Block.block(source) else { throw KernelError.range("a page is too large for LZ4") }
+      return block
     case .lzo, .brotli, .lz4: throw KernelError.unsupported("Weir does not compress with \(name)")
     }
   }

@@ -49,5 +49,9 @@ int weir_rsa_public_pem(weir_rsa_key *key, void *buffer, int capacity);
 // Decrypts a block with the padding of PKCS #1 v1.5. Block and buffer have `count` bytes. Gives the length, or -1.
 int weir_rsa_decrypt(weir_rsa_key *key, const void *block, void *buffer, int count);
 
+// PBKDF2 with HMAC-SHA-256 (RFC 8018). Gives false after a failure, and fills `error`.
+bool weir_pbkdf2_sha256(const void *password, int count, const unsigned char *salt, int salt_count, int rounds,
+                        unsigned char key[32], weir_tls_error *error);
+
 // Whether a file of keys exists, and gives no permission to its group or to other users.
 bool weir_is_private_file(const char *path);

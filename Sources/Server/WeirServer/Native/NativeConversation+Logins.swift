@@ -83,7 +83,8 @@ extension NativeConversation {
     return try session.perform(timeLimit: nil) { context in
       let (keys, password) = (context.site.logins.keys(of: texts[0]), context.site.logins.password(of: texts[0]))
       // An unknown user takes as long as a known one, so keys are derived also where they are stored.
-      let derived = ScramHashing().keys(of: password ?? "", salt: exchange?.salt ?? [], rounds: SaltedKeys.leastRounds)
+      let derived = try ScramHashing().keys(
+        of: password ?? "", salt: exchange?.salt ?? [], rounds: SaltedKeys.leastRounds)
       let signature = try exchange?.signature(forProof: texts[2], keys: keys ?? derived)
       try completeLogin(as: texts[0], isVerified: (keys != nil || password != nil) && signature != nil)
       return .value(EmbeddedValue(.string(signature ?? "")))

@@ -47,8 +47,8 @@ final class ScriptResponder: Sendable {
       return .answer(response(Reply(status: 401, failure: ("login", NativeConversation.loginRequired)), request))
     }
     let decide: @Sendable () -> HTTPScreening = { [client] in
-      // A wrong token gets its delayed answer from `respond`.
-      guard logins.verifies(credentials.user, password: credentials.password) else { return .ignoreBody }
+      // A wrong token, or a failure to compare it, gets its delayed answer from `respond`.
+      guard (try? logins.verifies(credentials.user, password: credentials.password)) == true else { return .ignoreBody }
       client.slot.noteLogin()
       return .accept
     }

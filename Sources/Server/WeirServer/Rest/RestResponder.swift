@@ -95,8 +95,9 @@ final class RestResponder: HTTPResponder {
   }
 
   private func screen(_ credentials: RestCredentials, of client: ServerClient) -> HTTPScreening {
-    // A wrong password gets its delayed answer from `respond`.
-    guard port.server.site.logins.verifies(credentials.user, password: credentials.password) else { return .ignoreBody }
+    // A wrong password, or a failure to compare it, gets its delayed answer from `respond`.
+    let isRight: Bool? = try? port.server.site.logins.verifies(credentials.user, password: credentials.password)
+    guard isRight == true else { return .ignoreBody }
     client.slot.noteLogin()
     return .accept
   }

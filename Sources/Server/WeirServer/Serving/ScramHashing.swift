@@ -1,4 +1,4 @@
-import CPBKDF2
+import CTLS
 import WeirAnalytics
 import WeirRuntime
 import WeirTables
@@ -9,11 +9,13 @@ import WeirWire
 package struct ScramHashing: PasswordHashing {
   package init() {}
 
-  package func keys(of password: String, salt: [UInt8], rounds: Int) -> SaltedKeys {
-    let (bytes, blockSize) = (ForeignBytes.bytes(of: password), SecureHash.sha256.blockSize)
-    let key = bytes.count > blockSize ? SecureHash.sha256.digest(bytes) : bytes
-    var salted = ScramExchange.code(key, salt + [0, 0, 0, 1])
-    weir_pbkdf2_continue(key + Array(repeating: 0, count: blockSize - key.count), &salted, UInt32(rounds))
+  package func keys(of password: String, salt: [UInt8], rounds: Int) throws -> SaltedKeys {
+    let bytes: [UInt8] = ForeignBytes.bytes(of: password)
+    var salted: [UInt8] = Array(repeating: 0, count: 32)
+    var error: weir_tls_error = weir_tls_error()
+    guard weir_pbkdf2_sha256(bytes, Int32(bytes.count), salt, Int32(salt.count), Int32(rounds), &salted, &error) else {
+      throw KernelError(.io, "passwords need OpenSSL: \(error.message)")
+    }
     return SaltedKeys(
       salt: salt, rounds: rounds,
       storedKey: SecureHash.sha256.digest(ScramExchange.code(salted, Array("Client Key".utf8))),

@@ -27,7 +27,8 @@ extension WireEncoder {
     var blocks: [[UInt8]] = []
     for start in stride(from: 0, to: body.count, by: Self.blockBytes) {
       let part = body[start...].prefix(Self.blockBytes)
-      blocks.append(part.withUnsafeBytes(LZ4Block.compress) ?? part.withUnsafeBytes(LZ4Block.stored))
+      guard let block = part.withUnsafeBytes(LZ4Block.block) else { return false }
+      blocks.append(block)
     }
     let size = blocks.reduce(20) { $0 + 4 + $1.count }
     guard size < body.count else { return false }

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -21,6 +22,7 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     url = try account.url(ofBucket: name)
     self.session = session
     _ = try HTTPExchange(transferring: url, by: "GET", in: session)
+    try XMLStream.load()
   }
 
   func key(of path: String) throws -> String {
@@ -82,7 +84,8 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
   /// - Returns: nil if they need more pages.
   func listings(below path: String, isDeep: Bool, pagesMax: Int) throws -> [ByteKey: Listing]? {
     let prefix: String = FilePath.join(try key(of: path), "")
-    var query: [String: String] = ["list-type": "2", "prefix": prefix]
+    // A key may have characters that XML cannot hold.
+    var query: [String: String] = ["list-type": "2", "prefix": prefix, "encoding-type": "url"]
     if !isDeep { query["delimiter"] = "/" }
     var folders: [ByteKey: Listing] = [:]
     // The server takes a second slash for a folder without a name, which needs a request of its own.
@@ -115,14 +118,16 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     for _ in 0..<pagesMax {
       let reply: Reply = try send("GET", "", query: query)
       let page = S3Document(reply.body)
-      guard page["/ListBucketResult"] != nil else { throw KernelError(.io, "the server's answer is no S3 listing") }
+      guard page["ListBucketResult"] != nil else { throw KernelError(.io, "the server's answer is no S3 listing") }
       var fields: [String: String] = [:]
-      for (tag, text) in page.tags {
-        fields[tag] = text
-        if tag == "/CommonPrefixes" {
+      let isEncoded: Bool = page["EncodingType"] == "url"
+      for (tag, text) in page.elements {
+        let isKey: Bool = isEncoded && (tag == "Key" || tag == "Prefix")
+        fields[tag] = isKey ? String(decoding: PercentEncoding.decoded(text, plusIsBlank: true), as: UTF8.self) : text
+        if tag == "CommonPrefixes" {
           add(fields["Prefix"], .folder)
           if fields["Prefix"] == asked + "/", asked.utf8.count < Self.keyBytesMax { hasFurtherSlash = true }
-        } else if tag == "/Contents" {
+        } else if tag == "Contents" {
           let time: Int64? = Array((fields["LastModified"] ?? "").utf8.dropLast()).withUnsafeBufferPointer {
             TemporalParser.parse($0, as: .nanotimestamp, isExact: true)
           }

@@ -1,33 +1,22 @@
-/// The XML of an S3 reply as a flat list of tags, each with the text that follows it. An end tag keeps its slash.
-struct S3Document {
-  let tags: [(name: String, text: String)]
+import WeirAnalytics
 
-  private static let entities: [String: UInt32] = ["amp": 38, "lt": 60, "gt": 62, "quot": 34, "apos": 39]
+/// The elements of an S3 reply with their texts, in the order of their end tags.
+final class S3Document: XMLHandler {
+  private(set) var elements: [(name: String, text: String)] = []
 
+  /// A reply that is no XML has no elements, because a proxy may send any page with an error.
   init(_ bytes: [UInt8]) {
-    tags = bytes.split(separator: UInt8(ascii: "<")).map { piece in
-      let tag: ArraySlice<UInt8> = piece.prefix { $0 != UInt8(ascii: ">") }
-      return (String(decoding: tag.prefix { $0 > 0x20 }, as: UTF8.self), Self.text(piece.dropFirst(tag.count + 1)))
-    }
+    do {
+      let stream: XMLStream = try XMLStream(self)
+      // A server may send blanks while it works, and XML allows none before its declaration.
+      try bytes.drop { $0 <= 0x20 }.withUnsafeBytes(stream.add)
+      try stream.finish()
+    } catch { elements = [] }
   }
 
-  /// The text after the first tag of this name.
-  subscript(name: String) -> String? { tags.first { $0.name == name }?.text }
+  /// The text of the first element of this name.
+  subscript(name: String) -> String? { elements.first { $0.name == name }?.text }
 
-  private static func text(_ escaped: ArraySlice<UInt8>) -> String {
-    var rest: ArraySlice<UInt8> = escaped
-    var bytes: [UInt8] = []
-    while let byte = rest.popFirst() {
-      guard byte == UInt8(ascii: "&"), let end = rest.prefix(10).firstIndex(of: UInt8(ascii: ";")) else {
-        bytes.append(byte)
-        continue
-      }
-      let name = String(decoding: rest[..<end], as: UTF8.self)
-      let number: UInt32? = name.hasPrefix("#x") ? UInt32(name.dropFirst(2), radix: 16) : UInt32(name.dropFirst())
-      let scalar: Unicode.Scalar? = (entities[name] ?? number).flatMap { Unicode.Scalar($0) }
-      bytes += String(scalar ?? "\u{FFFD}").utf8
-      rest = rest[(end + 1)...]
-    }
-    return String(decoding: bytes, as: UTF8.self)
-  }
+  func begin(_ name: String, _ attributes: XMLAttributes) {}
+  func end(_ name: String, text: [UInt8]) { elements.append((name, String(decoding: text, as: UTF8.self))) }
 }

@@ -53,7 +53,7 @@ final class S3Upload {
     // A request whose reply was lost may have completed the upload, which the server then no longer knows.
     if reply.status == 404, reply.isRepeated { throw KernelError.unknownOutcome(of: bucket.failure(reply)) }
     // The server sends the status 200 before it knows the outcome.
-    guard S3Document(reply.body)["/CompleteMultipartUploadResult"] != nil else { throw bucket.failure(reply) }
+    guard S3Document(reply.body)["CompleteMultipartUploadResult"] != nil else { throw bucket.failure(reply) }
   }
 
   /// Removes the parts from the server, also after Ctrl-C.

@@ -1,0 +1,2 @@
+// The system's libzstd. Only WeirArrow imports this module.
+#include <zstd.h>
