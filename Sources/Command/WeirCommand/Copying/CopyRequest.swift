@@ -22,22 +22,15 @@ struct CopyRequest {
       database = text
       let malformed = UsageError(
         description: "the \(role) is http://HOST:PORT/DATABASE, or the name of a database in the data directory")
-      if let scheme = ["http://", "https://"].first(where: text.hasPrefix) {
-        let parts: [Substring] = text.dropFirst(scheme.count).split(separator: "/")
-        guard parts.count == 2 else { throw malformed }
-        var authority = String(parts[0])
-        if let sign = authority.lastIndex(of: "@") {
-          user = String(authority[..<sign])
-          authority = String(authority[sign...].dropFirst())
-        }
-        guard !user.contains(":") else {
+      if text.contains(":") {
+        guard let url = ServerURL(text, scheme: "http", port: 6041) else { throw malformed }
+        guard url.password == nil else {
           throw UsageError(description: "other users can see a password in a URL: give --\(role)-password-file")
         }
-        guard var found = ServerAddress(authority) ?? ServerAddress(authority + ":6041") else { throw malformed }
-        found.usesTLS = scheme == "https://"
-        found.authorityFile = arguments["--tls-ca"]
-        address = found
-        database = String(parts[1])
+        user = url.user ?? user
+        address = url.server
+        address?.authorityFile = arguments["--tls-ca"]
+        database = url.target.split(separator: "/").joined(separator: "/")
       }
       guard 1...64 ~= database.utf8.count, !database.contains(where: "`./:?\n".contains) else { throw malformed }
       guard !InformationSchema.names.contains(database) else {

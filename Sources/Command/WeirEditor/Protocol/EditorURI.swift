@@ -5,14 +5,9 @@ package enum EditorURI {
   /// Nil for another scheme, such as the `untitled:` of a new buffer.
   package static func path(of uri: String) -> String? {
     guard uri.hasPrefix("file:") else { return nil }
-    var rest = Array(uri.utf8.dropFirst("file:".count))[...]
-    if rest.starts(with: "//".utf8) { rest = rest.dropFirst(2).drop { $0 != UInt8(ascii: "/") } }
-    var bytes: [UInt8] = []
-    while let byte = rest.popFirst() {
-      let escaped = byte == UInt8(ascii: "%") ? UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) : nil
-      if escaped != nil { rest = rest.dropFirst(2) }
-      bytes.append(escaped ?? byte)
-    }
+    var rest = uri.dropFirst("file:".count)
+    if rest.hasPrefix("//") { rest = rest.dropFirst(2).drop { $0 != "/" } }
+    let bytes = PercentEncoding.decoded(rest)
     return bytes.isEmpty ? nil : FilePath.normalized(String(decoding: bytes, as: UTF8.self))
   }
 

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirTables
 
 /// The columns that the folders of a partitioned data set give, as `date` in `ticks/date=2024-01-05/0.parquet`.
@@ -121,15 +122,5 @@ enum FolderKeys {
     return [".", "e-", "e+"].contains(where: rest.hasPrefix) && rest != "." && digits.count <= 17 ? number : nil
   }
 
-  /// Resolves `%2F` and its like.
-  private static func decoded(_ text: Substring) -> String {
-    var (rest, bytes) = (Array(text.utf8)[...], [UInt8]())
-    while let byte = rest.popFirst() {
-      let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
-      let isEscape = byte == UInt8(ascii: "%") && digits.count == 2
-      bytes.append(isEscape ? UInt8(digits[0] * 16 + digits[1]) : byte)
-      if isEscape { rest.removeFirst(2) }
-    }
-    return ForeignBytes.text(bytes)
-  }
+  private static func decoded(_ text: Substring) -> String { ForeignBytes.text(PercentEncoding.decoded(text)) }
 }

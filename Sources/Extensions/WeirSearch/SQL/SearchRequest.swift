@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirTables
 
 /// A request to a qrs: `SQL&&kvpair=key:value;key:value`.
@@ -103,7 +104,9 @@ struct SearchRequest {
   private func parameters() throws -> [SearchLiteral] {
     guard var text = pairs["dynamic_params"] else { return values ?? [] }
     guard values == nil else { throw SearchFailure("the values for `?` are given twice, also in dynamic_params") }
-    if try flag("urlencode_data", default: false) { text = Self.percentDecoded(text) }
+    if try flag("urlencode_data", default: false) {
+      text = ForeignBytes.text(PercentEncoding.decoded(text, plusIsBlank: true))
+    }
     let wrong = "dynamic_params is [[value, …]] with numbers and strings"
     let lists: [JSONValue]?
     do { lists = try JSONParser.document(text).elements } catch { throw SearchFailure("\(wrong): \(error)") }
@@ -114,21 +117,6 @@ struct SearchRequest {
       guard let text = value.scalarText else { throw SearchFailure(wrong) }
       return SearchLiteral(text: text, isNumber: value.number != nil)
     }
-  }
-
-  private static func percentDecoded(_ text: String) -> String {
-    var (rest, bytes) = (Array(text.utf8)[...], [UInt8]())
-    while let byte = rest.popFirst() {
-      if byte == UInt8(ascii: "%"), rest.count > 1,
-        let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
-      {
-        bytes.append(code)
-        rest = rest.dropFirst(2)
-      } else {
-        bytes.append(byte == UInt8(ascii: "+") ? 32 : byte)
-      }
-    }
-    return ForeignBytes.text(bytes)
   }
 }
 

@@ -44,16 +44,11 @@ struct TablestoreClient {
   private static func isWord(_ text: Substring) -> Bool { text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F } }
 
   private static func address(in node: JobNode) throws -> ServerAddress {
-    let url = try node.requiredText().lowercased()
-    let usesTLS = url.hasPrefix("https://")
-    let authority = url.dropFirst(usesTLS ? 8 : 7).dropLast(url.hasSuffix("/") ? 1 : 0)
-    let hasPort = authority.contains(":") && !authority.hasSuffix("]")
     // The error does not show the URL, which may have a password.
-    guard usesTLS || url.hasPrefix("http://"), isWord(authority), !authority.contains(where: "/?#@".contains),
-      var address = ServerAddress(authority + (hasPort ? "" : usesTLS ? ":443" : ":80"))
+    guard let url = ServerURL(try node.requiredText().lowercased(), scheme: "http"), url.user == nil,
+      ["", "/"].contains(url.target), isWord(url.server.host[...])
     else { throw node.error(.badParameter, "with --remote it must be http://HOST[:PORT] or https://HOST[:PORT]") }
-    address.usesTLS = usesTLS
-    return address
+    return url.server
   }
 
   /// Sends a request, with the job's retries.

@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHTTP1
+import WeirHost
 
 package struct HTTPRequest: Sendable {
   let head: HTTPRequestHead
@@ -114,19 +115,9 @@ package enum QueryString {
     return parameters
   }
 
-  /// A `%` without two hexadecimal digits stays. Bytes that are not UTF-8 become U+FFFD.
+  /// Bytes that are not UTF-8 become U+FFFD.
   /// - Parameter plusIsBlank: true for a query string, false for a path.
   package static func decoded(_ text: Substring, plusIsBlank: Bool = true) -> String {
-    let digit = { (byte: UInt8?) in byte.flatMap { $0 < 0x80 ? Character(Unicode.Scalar($0)).hexDigitValue : nil } }
-    var (rest, bytes) = (text.utf8, [UInt8]())
-    while let byte = rest.popFirst() {
-      if byte == UInt8(ascii: "%"), let high = digit(rest.first), let low = digit(rest.dropFirst().first) {
-        bytes.append(UInt8(high * 16 + low))
-        rest = rest.dropFirst(2)
-      } else {
-        bytes.append(plusIsBlank && byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
-      }
-    }
-    return String(decoding: bytes, as: UTF8.self)
+    String(decoding: PercentEncoding.decoded(text, plusIsBlank: plusIsBlank), as: UTF8.self)
   }
 }

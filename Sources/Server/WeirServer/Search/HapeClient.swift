@@ -113,15 +113,13 @@ package struct HapeClient {
   private mutating func query(_ text: String, at address: String) throws {
     let hasPairs = text.utf8.indices.contains { text.utf8[$0...].starts(with: "kvpair".utf8) }
     let assembly = hasPairs ? text : text + "&&kvpair=databaseName:database;formatType:string"
-    let authority = address.dropFirst(address.hasPrefix("http://") ? 7 : 0).prefix { $0 != "/" }
-    guard let colon = authority.lastIndex(of: ":"), let port = UInt16(authority[colon...].dropFirst()),
-      colon > authority.startIndex
+    let url = ServerURL(address.contains("/") ? address : "http://" + address, scheme: "http")
+    guard let server = url?.server, !server.usesTLS
     else { throw SearchFailure("--address is http://HOST:PORT, not '\(address)'") }
     let request = "{\"assemblyQuery\": \(JSONDisplay.string(assembly))}"
-    report.output.append("POST http://\(authority)/QrsService/searchSql \(request)")
+    report.output.append("POST http://\(server)/QrsService/searchSql \(request)")
     let (status, body) = try HTTPClient.post(
-      request, host: authority[..<colon].filter { $0 != "[" && $0 != "]" }, port: Int(port),
-      path: "/QrsService/searchSql", timeout: .minutes(10))
+      request, host: server.host, port: server.port, path: "/QrsService/searchSql", timeout: .minutes(10))
     report.output.append(body.hasSuffix("\n") ? String(body.dropLast()) : body)
     guard status == 200, Self.isSuccess(body) else { throw SearchFailure("the query has failed") }
   }

@@ -80,16 +80,5 @@ package enum RowJSON {
     }
   }
 
-  package static func string(_ text: String) -> String {
-    var quoted: String = "\""
-    for letter in text.unicodeScalars {
-      if letter.value < 0x20 {
-        quoted += "\\u" + String(0x10000 + letter.value, radix: 16).dropFirst()
-        continue
-      }
-      if letter == "\"" || letter == "\\" { quoted += "\\" }
-      quoted.unicodeScalars.append(letter)
-    }
-    return quoted + "\""
-  }
+  package static func string(_ text: String) -> String { JSONDisplay.string(text) }
 }

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirRuntime
 import WeirSyntax
 import WeirTables
 
@@ -66,7 +67,7 @@ extension VectorExpression {
       case .null: return .text("null")
       case .bool: return .text(text)
       case .number: return .text(Double(text).flatMap { $0.isFinite ? NumberText.fixed($0, digits: 9) : nil } ?? text)
-      case .string: return .text(SeriesResult.quoted(text))
+      case .string: return .text(JSONDisplay.string(text))
       }
     }
   }
@@ -122,22 +123,5 @@ extension FunctionDefinition {
     let (name, words) = (parameters[0].name, parameters[0].name.text.split(separator: ".").map(String.init))
     return words.count == 2
       ? (words[0], Identifier(words[1], span: name.span), literal.text) : (nil, name, literal.text)
-  }
-}
-
-extension SeriesResult {
-  /// A string of JSON.
-  static func quoted(_ text: String) -> String {
-    var quoted = "\""
-    for letter in text.unicodeScalars {
-      switch letter {
-      case "\"", "\\": quoted += "\\\(letter)"
-      case "\n": quoted += "\\n"
-      case _ where letter.value < 32:
-        quoted += "\\u00" + (letter.value < 16 ? "0" : "") + String(letter.value, radix: 16)
-      default: quoted.unicodeScalars.append(letter)
-      }
-    }
-    return quoted + "\""
   }
 }

@@ -178,12 +178,12 @@ package struct InformationSchema {
     guard case .object(let members)? = try? JSONParser.document(text) else { return text }
     var parts: [String] = []
     for member in members.sorted(by: { $0.name.bytesPrecede($1.name) }) {
-      let name: String = SeriesResult.quoted(member.name)
+      let name: String = JSONDisplay.string(member.name)
       switch member.value {
       case .null: parts.append("\(name):null")
       case .bool(let flag): parts.append("\(name):\(flag)")
       case .number(let digits): parts.append("\(name):\(digits)")
-      case .string(let string): parts.append("\(name):\(SeriesResult.quoted(string))")
+      case .string(let string): parts.append("\(name):\(JSONDisplay.string(string))")
       case .array, .object: return text
       }
     }

@@ -20,11 +20,7 @@ enum TopicMeta {
     fileprivate subscript(path: SeriesPath) -> TableOptions { options[path.description] ?? TableOptions() }
   }
 
-  private static func quoted(_ text: String) -> String {
-    var writer = JSONWriter()
-    writer.string(text)
-    return writer.text
-  }
+  private static func quoted(_ text: String) -> String { JSONDisplay.string(text) }
 
   private static func object(_ members: Members...) -> String {
     "{" + members.joined().map { "\"\($0.key)\":\($0.value)" }.joined(separator: ",") + "}"

@@ -15,11 +15,11 @@ extension EventPlan {
     let group = message.key.isEmpty ? 0 : StreamTarget.groupNumber(message.key)
     let table = stream.targetName.isEmpty ? message.table : try stream.target.name(ofPartition: message.key)
     var members: Members = [
-      ("tableName", SeriesResult.quoted(table)), ("eventType", "\"\(message.event.rawValue.uppercased())\""),
+      ("tableName", JSONDisplay.string(table)), ("eventType", "\"\(message.event.rawValue.uppercased())\""),
       ("eventTime", String(message.time / 1_000_000)), ("triggerId", "\"\(triggerID(event, group, stream))\""),
       ("triggerType", "\"\(triggerType)\""), ("groupId", "\"\(group)\""),
     ]
-    if !isLegacy { members.append(("triggerTableName", SeriesResult.quoted(message.table))) }
+    if !isLegacy { members.append(("triggerTableName", JSONDisplay.string(message.table))) }
     members += bounds(of: message)
     switch notice?.details {
     case nil: break
@@ -32,7 +32,7 @@ extension EventPlan {
   }
 
   private static func object(_ members: Members) -> String {
-    "{" + members.map { "\(SeriesResult.quoted($0.name)): \($0.json)" }.joined(separator: ", ") + "}"
+    "{" + members.map { "\(JSONDisplay.string($0.name)): \($0.json)" }.joined(separator: ", ") + "}"
   }
 
   /// The id that the opening and the closing of a window share: a decimal number, or 32 hexadecimal digits for a nested

@@ -293,7 +293,7 @@ final class NoticeRoute: @unchecked Sendable {
       return current.queue.message.map { ($0, Array(current.events.prefix($0.eventCount))) }
     }
     guard let (message, events) = found else { return nil }
-    let name = SeriesResult.quoted(shared.streamName)
+    let name = JSONDisplay.string(shared.streamName)
     return "{\"messageId\": \"\(message.id)\", \"timestamp\": \(message.timestamp), \"streams\": "
       + "[{\"streamName\": \(name), \"events\": [\(events.joined(separator: ", "))]}]}"
   }

@@ -50,7 +50,7 @@ extension SeriesResult {
   /// For each row the members of its JSON object, without the braces.
   /// - Parameter names: nil for a column that is left out.
   func jsonMembers(named names: [String?], quotesDecimals: Bool) -> [String] {
-    let members = names.enumerated().compactMap { index, name in name.map { (index, SeriesResult.quoted($0) + ": ") } }
+    let members = names.enumerated().compactMap { index, name in name.map { (index, JSONDisplay.string($0) + ": ") } }
     return (0..<count).map { row in
       members.map { index, name in
         name + SeriesResult.json(Scalar(values[index], at: row), columns[index].type, quotesDecimals: quotesDecimals)
@@ -72,7 +72,7 @@ extension SeriesResult {
     case .integer(let number): type.form == .boolean ? (number == 0 ? "false" : "true") : String(number)
     case .real(let number): number.isFinite ? NumberText.shortest(number) : "null"
     case .decimal(let number): number.text
-    case .text(let text): quoted(text)
+    case .text(let text): JSONDisplay.string(text)
     }
   }
 }
