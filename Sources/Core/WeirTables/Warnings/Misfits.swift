@@ -49,8 +49,11 @@ package final class Misfits {
 
   /// Whether an error is that of some values, so that other rows of the same write may fit.
   package static func isOfValues(_ error: KernelError) -> Bool {
-    if case .refused(let kind)? = error.cause { return kind != Warning.columnOrder.rawValue }
-    return error.kind == .overflow
+    switch error.cause {
+    case .refused(let kind): kind != Warning.columnOrder.rawValue
+    case .unfitValue, .overflowingValue, .violated(.valueLength), .violated(.timeRange): true
+    default: error.kind == .overflow
+    }
   }
 
   /// Converts rows. With a collector, it leaves out those that `convert` refuses.

@@ -22,7 +22,24 @@ struct BulkInsert {
 
   /// - Parameter columns: what the columns of `rows` are for; nil for all columns of the target, or what they are
   ///   called.
-  func insert(_ rows: TableSnapshot, into target: SeriesSite.Found, columns: [String]?) throws {
+  /// - Returns: the number of stored rows, which leaves out the `Misfits` of a handler.
+  @discardableResult
+  func insert(_ rows: TableSnapshot, into target: SeriesSite.Found, columns: [String]?) throws -> Int {
+    var fitting: TableSnapshot = rows
+    do { try insertAll(rows, into: target, columns: columns) } catch let error as KernelError
+      where Misfits.isOfValues(error) && Misfits.areCollected && !isUpdate
+    {
+      fitting = try Misfits.converting(rows.columns) { given in
+        let some: TableSnapshot = try TableSnapshot(names: rows.names, columns: given)
+        if some.rowCount > 0 { try site.requirePlausibleTimes(try part(some, for: target, columns: columns)) }
+        return some
+      }
+      try insertAll(fitting, into: target, columns: columns)
+    }
+    return fitting.rowCount
+  }
+
+  private func insertAll(_ rows: TableSnapshot, into target: SeriesSite.Found, columns: [String]?) throws {
     session.matchedRowCount = rows.rowCount
     guard rows.rowCount > 0 else { return }
     let keyCount: Int = try site.store(rows.rowCount, in: target.database) {
@@ -65,7 +82,7 @@ struct BulkInsert {
     return made
   }
 
-  func part(_ rows: TableSnapshot, for target: SeriesSite.Found, columns: [String]?) throws -> InsertPart {
+  fileprivate func part(_ rows: TableSnapshot, for target: SeriesSite.Found, columns: [String]?) throws -> InsertPart {
     switch target {
     case .table(let table):
       let names = columns ?? table.columns.map(\.name)

@@ -51,7 +51,7 @@ package struct RecordTarget {
   package func insert(_ rows: TableSnapshot, utcColumns: Set<String>) throws {
     var insert = BulkInsert(site, session)
     insert.utcColumns = utcColumns
-    try site.withLock(on: site.scope(of: [name], in: session), reads: false) {
+    _ = try site.withLock(on: site.scope(of: [name], in: session), reads: false) {
       try insert.insert(rows, into: try site.insertTarget(name, in: session), columns: rows.names)
     }
   }

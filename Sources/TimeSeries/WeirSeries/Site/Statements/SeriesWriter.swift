@@ -88,22 +88,11 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
       }
       names += tags
     }
-    var rows = try TableSnapshot(names: names, columns: columns)
-    try site.withLock(on: scope, reads: false) {
+    let rows = try TableSnapshot(names: names, columns: columns)
+    return try site.withLock(on: scope, reads: false) {
       try findTarget()
-      let insert = BulkInsert(site, session)
-      do { try insert.insert(rows, into: target, columns: rows.names) } catch let error as KernelError
-        where Misfits.isOfValues(error) && Misfits.areCollected
-      {
-        rows = try Misfits.converting(columns) { given in
-          let some = try TableSnapshot(names: names, columns: given)
-          if some.rowCount > 0 { try site.requirePlausibleTimes(try insert.part(some, for: target, columns: names)) }
-          return some
-        }
-        try insert.insert(rows, into: target, columns: rows.names)
-      }
+      return try BulkInsert(site, session).insert(rows, into: target, columns: rows.names)
     }
-    return rows.rowCount
   }
 
   /// Gives columns of one row to `appendRow`.
