@@ -268,11 +268,11 @@ def test_a_result_beyond_its_type_is_right(query, right):
         assert session.run(query).fetchall() == [(right,)]
 
 
-def test_a_value_that_a_union_or_subscription_changes_gives_a_notice(capsys):
+def test_a_value_that_a_union_or_subscription_changes_is_reported(capsys):
     with weir.connect() as session:
         session.run("create database d; use d; create table t (ts timestamp, s smallint)")
-        session.run("select s from t union all select 'word'")
-        assert "changes values" in capsys.readouterr().err
+        with pytest.raises(weir.Error, match="changes values"):
+            session.run("select s from t union all select 'word'")
         session.run('subscribeTable(tableName="t", msgAsTable=true, handler=def(msg) {})')
         session.run("insert into t values (1, -32768)")
         assert "a subscription gets null" in capsys.readouterr().err

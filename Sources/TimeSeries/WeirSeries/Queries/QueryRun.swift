@@ -23,7 +23,8 @@ final class QueryRun {
         second.columns.map(\.name), of: operation, into: first.columns.map(\.name))
       let untyped = context.owner.legacy.keepsNullColumnType ? [] : first.untypedColumns
       result = try context.attempt {
-        try combined(try first.whole(), try second.whole(), operation, untyped: untyped)
+        let other = try second.whole()
+        return try combined(try widened(try first.whole(), for: other, operation), other, operation, untyped: untyped)
       } inParts: {
         try union(first, second, operation, untyped: untyped, $0)
       }
@@ -32,6 +33,24 @@ final class QueryRun {
     // After an interruption the result of an aggregate is incomplete.
     try Interruption.check()
     return try maySpill ? result : result.whole()
+  }
+
+  /// Whether a union follows TDengine, which changes values to keep the types of the first query.
+  private var keepsFirstTypes: Bool { context.caller?.statementSession?.prefersTimeSeries != false }
+
+  /// Converts the columns of integers in which a union would cut the fractions of the second result.
+  private func widened(_ first: SeriesResult, for second: SeriesResult, _ operation: SetOperation) throws
+    -> SeriesResult
+  {
+    guard operation.kind == .union, !keepsFirstTypes, first.columns.count == second.columns.count else { return first }
+    var result = first
+    for (index, column) in first.columns.enumerated() where second.columns[index].type.isNumeric {
+      guard Self.losesValues(second.values[index], of: second.columns[index].type, as: column.type) else { continue }
+      let own = VectorExpression.column(index, column.type)
+      result.values[index] = try own.converted(to: .double, context.clock).values(first.batch(now: context.now))
+      result.columns[index].type = .double
+    }
+    return result
   }
 
   /// - Parameter untyped: the columns that `first` selects as `null`. They take the type of the other query.
@@ -72,10 +91,12 @@ final class QueryRun {
       let isComparison = kind != .union && sides.allSatisfy(\.type.isNumeric)
       let type = isComparison ? SeriesFunctions.comparedType(sides) : sides[0].type
       if Self.losesValues(second.values[index], of: sides[1].type, as: type) {
-        context.site.site.notifyOnce([
+        let text =
           "`\(first.columns[index].name)` has the type \(type.name) of the first query, which changes values of the "
-            + "next one; use `cast` in the first query"
-        ])
+          + "next one"
+        let advice = "use `cast` in the first query"
+        guard keepsFirstTypes else { throw KernelError(refusing: .firstType, text, spelling: advice) }
+        context.site.site.notifyOnce(["\(text); \(advice)"])
       }
       let spelt = type.isPlainText ? sides.map(context.constants.spelled) : sides
       return try .concatenated(
