@@ -283,6 +283,7 @@ extension Lowerer {
         statement = try columnLists.rewriter.rewrite(statement)
       }
       statement = try countingConstants(in: statement, collector).markingOverflow()
+      statement = try guardingFilters(in: statement)
       if collector.hasWindowFunction, let split = try GroupedWindows.split(statement, self, scope) {
         return lowerSelect(split, scope, outer: outer, at: span)
       }
@@ -321,6 +322,28 @@ extension Lowerer {
   }
 
   /// See `TreeRewriter.countingConstants`. The other queries of the statement may read time-series tables.
+  /// Puts the operand of `sum(a * b) filter (where c)` into a branch of `c`, so that a rejected row may overflow.
+  private func guardingFilters(in query: SelectStatement) throws -> SelectStatement {
+    guard query.hasPart(where: { $0.withoutFilter.condition != nil }) else { return query }
+    return try TreeRewriter(replace: { part in
+      // The condition is evaluated twice.
+      guard case .filtered(let call, let condition) = part.kind, !condition.hasPart(where: self.mayBeVolatile) else {
+        return nil
+      }
+      var isFirst = true
+      let guarded = try call.replacingOperands { operand in
+        let mayFail = exchange(&isFirst, with: false) && operand.hasPart { $0.overflow == .fails }
+        return mayFail && operand.distinctOperand == nil ? operand.nullUnless(condition) : operand
+      }
+      return Expression(.filtered(guarded, where: condition), span: part.span)
+    }).rewrite(query)
+  }
+
+  private func mayBeVolatile(_ part: Expression) -> Bool {
+    guard let call = WrittenCall(part) else { return false }
+    return (call.callee.plainName.flatMap(function(named:)) as? BuiltinFunction)?.declaration.stability != .immutable
+  }
+
   private func countingConstants(in written: SelectStatement, _ words: NameCollector) throws -> SelectStatement {
     guard written.source != nil, mayCountConstants(words) else { return written }
     let rewriter: TreeRewriter = .countingConstants
