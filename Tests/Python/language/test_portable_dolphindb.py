@@ -209,6 +209,7 @@ RULES = {
         f'createTimeSeriesEngine("d", 2000, 2000, {ENGINE[:-1]}, alignToClock=true)',
         f'createTimeSeriesEngine("e", 2000, 2000, {ENGINE[:-1]}, roundTime=true)',
     ],
+    "S02000": ["unpivot(table([1] as a, [1.5] as b), , `a`b)", "unpivot(table([1] as a, [2] as b), , `a`b)"],
     "null-placeholder": ["nullIf(1.5 2.0, 2)", "nullIf(1.5 2.0, 2.0)"],
     "engine-duration": [
         f'createTimeSeriesEngine("a", 2s, 2s, {ENGINE}',

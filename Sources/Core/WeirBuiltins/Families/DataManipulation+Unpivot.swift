@@ -47,14 +47,19 @@ extension StandardCatalog {
     let order = try (0..<(names.count * table.rowCount)).mapRows { $0 % max(table.rowCount, 1) }
     let types = try labels(names, call).repeatedRuns((0...names.count).map { $0 * table.rowCount })
     var values = try columns[0].emptyLike(capacity: order.count)
+    let areNumbers: Bool = columns.allSatisfy { ($0.type.isNumeric || $0.type.isDecimal) && $0.type != .bool }
+    for column in columns where areNumbers && column.type != values.type {
+      values = try FileUnion.commonType(values, column) ?? values
+    }
     for (name, column) in zip(names, columns) {
-      guard column.type == columns[0].type, column.storage == columns[0].storage else {
+      guard areNumbers || column.type == columns[0].type, column.storage.isNested == columns[0].storage.isNested else {
         throw KernelError.type(
           "unpivot: the columns `\(names[0])` and `\(name)` are of different types, \(columns[0].type.name) and \(column.type.name)"
         )
       }
       values = try values.widened(toHold: column)
-      try values.append(contentsOf: column)
+      try values.append(
+        contentsOf: column.type == values.type ? column : column.cast(to: values.type, scale: values.scale))
     }
     return .table(
       try Table(

@@ -21,6 +21,7 @@ enum ArgumentRules {
     case "loadTableBySQL": return { try loadedPartitions($0) }
     case "grant": return { try grantedObjects($0) }
     case "nullIf": return { try placeholder($0) }
+    case "unpivot": return { try unpivotedColumns($0) }
     case "funcByName": return { try ownFunction($0) }
     default:
       let isEngine: Bool = function.hasPrefix("create") && function.hasSuffix("Engine")
@@ -59,6 +60,12 @@ enum ArgumentRules {
     let types: [ElementType] = [call[0].elementType, call[1].elementType]
     guard types[0] != types[1], types.allSatisfy({ $0.isNumeric || $0.isDecimal }) else { return }
     throw refusal("null-placeholder", "`nullIf` finds no \(types[1].name) among values of type \(types[0].name)")
+  }
+
+  private static func unpivotedColumns(_ call: borrowing Call) throws {
+    guard let rows = call[0].table?.snapshot, call.has(2), let names = try call[2].texts() else { return }
+    guard Set(names.compactMap { rows.columnIndex($0).map { rows.columns[$0].type } }).count > 1 else { return }
+    throw refusal("S02000", "the value columns of `unpivot` have different types")
   }
 
   private static func ownFunction(_ call: borrowing Call) throws {
