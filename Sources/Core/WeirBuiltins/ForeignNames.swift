@@ -97,7 +97,7 @@ extension StandardCatalog {
     last_day eomonth | monthEnd(X)
     tz_convert convert_tz convert_time_zone timezone | convertTZ(X, "UTC", "Asia/Tokyo")
     dayname day_name isodow | weekday(X)
-    monthname month_name | temporalFormat(X, "MMM")
+    monthname month_name | temporalFormat(X, "MMMM")
     quarter | quarterOfYear(X)
     to_char strftime date_format format_date | temporalFormat(ts, "yyyy-MM-dd HH:mm:ss")
     to_date to_timestamp to_datetime strptime str_to_date parse_date | temporalParse(text, "yyyy-MM-dd HH:mm:ss")

@@ -6,9 +6,10 @@ import WeirTables
 private enum DatePatternCheck {
   /// Parts of patterns of `strftime`, SQL, Java and .NET with their translations. The first one that fits is taken.
   private static let translations: [(foreign: Substring, own: Substring)] = """
-    %Y=yyyy %y=yy %m=MM %d=dd %H=HH %I=hh %M=mm %S=ss %f=nnnnnn %p=a %b=MMM %F=yyyy-MM-dd %T=HH:mm:ss \
+    %Y=yyyy %y=yy %m=MM %d=dd %H=HH %I=hh %M=mm %S=ss %f=nnnnnn %p=a %b=MMM %B=MMMM %F=yyyy-MM-dd %T=HH:mm:ss \
     %-m=M %-d=d %-H=H %e=d 'T'=T Y-m-d=yyyy-MM-dd H:i:s=HH:mm:ss \
-    YYYY=yyyy YY=yy DD=dd MON=MMM HH24=HH HH12=hh MI=mm :MI=:mm :MM=:mm SSS=SSS :SSS=:SSS :SS=:ss .fff=.SSS
+    YYYY=yyyy YY=yy DD=dd MONTH=MMMM MON=MMM HH24=HH HH12=hh MI=mm :MI=:mm :MM=:mm \
+    SSS=SSS :SSS=:SSS :SS=:ss .fff=.SSS
     """.split(separator: " ").map { entry in
       let sides = entry.split(separator: "=")
       return (sides[0], sides[1])

@@ -41,7 +41,7 @@ extension TemporalPattern {
     case nil: end.put(element.literal)
     case .year: write(width == 2 ? civil.year % 100 : civil.year, width == 1 ? 4 : width, to: &end)
     case .month: write(civil.month, width, to: &end)
-    case .monthName: end.put(contentsOf: monthNames[civil.month - 1])
+    case .monthName: end.put(contentsOf: monthNames[civil.month - 1].prefix(width == 3 ? 3 : .max))
     case .day: write(civil.day, width, to: &end)
     case .hour: write(hour, width, to: &end)
     case .hour12: write(hour % 12 == 0 ? 12 : hour % 12, width, to: &end)

@@ -1,6 +1,7 @@
 extension TemporalPattern {
   /// The parts that a text gave.
   private struct Reading {
+    let isStrict: Bool
     var year: Int?
     var month: Int?
     var day: Int?
@@ -19,8 +20,9 @@ extension TemporalPattern {
   }
 
   /// The raw value of `type`; nil when the text does not match the pattern or is not a valid time.
-  package func parse(_ bytes: UnsafeBufferPointer<UInt8>) -> Int64? {
-    var reading = Reading()
+  /// - Parameter isStrict: rejects full month names and the hour 24, for a pattern that is only a guess.
+  package func parse(_ bytes: UnsafeBufferPointer<UInt8>, isStrict: Bool = false) -> Int64? {
+    var reading = Reading(isStrict: isStrict)
     var position = 0
     for element in elements {
       guard let part = element.part else {
@@ -81,11 +83,13 @@ extension TemporalPattern {
   private func readMonthName(
     _ bytes: UnsafeBufferPointer<UInt8>, _ position: inout Int, _ reading: inout Reading
   ) -> Bool {
-    guard position + 3 <= bytes.count else { return false }
-    let name = bytes[position..<(position + 3)].map { $0 & 0xDF }
-    guard let index = TemporalPattern.monthNames.firstIndex(of: name) else { return false }
+    let rest = bytes[position...].lazy.map { $0 & 0xDF }
+    guard let index = TemporalPattern.monthNames.firstIndex(where: { rest.starts(with: $0.prefix(3)) }) else {
+      return false
+    }
+    let name: [UInt8] = TemporalPattern.monthNames[index]
     reading.month = index + 1
-    position += 3
+    position += !reading.isStrict && rest.starts(with: name) ? name.count : 3
     return true
   }
 
@@ -119,6 +123,10 @@ extension TemporalPattern {
       hour = reading.isAfternoon == nil ? hour12 : hour12 % 12
     }
     if reading.isAfternoon == true, hour < 12 { hour += 12 }
+    // 24:00:00 is the next midnight, so it needs a day.
+    if hour == 24, !reading.isStrict, reading.day != nil, reading.minute | reading.second | reading.nanosecond == 0 {
+      return TemporalConversion.nanosecondsPerDay
+    }
     guard hour < 24, reading.minute < 60, reading.second < 60 else { return nil }
     return Int64((hour * 60 + reading.minute) * 60 + reading.second) * 1_000_000_000 + Int64(reading.nanosecond)
   }

@@ -64,14 +64,14 @@ package struct TemporalPattern: Sendable {
   private static func isPart(_ byte: UInt8) -> Bool { "yMdHhmsaSn".utf8.contains(byte) }
 
   private static func part(_ letter: UInt8, width: Int, _ format: String) throws -> Part {
-    let names = ["y": 4, "M": 3, "d": 2, "H": 2, "h": 2, "m": 2, "s": 2, "a": 2]
+    let names = ["y": 4, "M": 4, "d": 2, "H": 2, "h": 2, "m": 2, "s": 2, "a": 2]
     let name = String(decoding: [letter], as: UTF8.self)
     if let most = names[name], width > most || name == "y" && width == 3 {
       throw KernelError.value("Invalid temporal format: '\(format)'.")
     }
     switch name {
     case "y": return .year
-    case "M": return width == 3 ? .monthName : .month
+    case "M": return width >= 3 ? .monthName : .month
     case "d": return .day
     case "H": return .hour
     case "h": return .hour12
@@ -108,7 +108,8 @@ package struct TemporalPattern: Sendable {
   /// The year for two digits: 00 to 39 are 2000 to 2039, 40 to 99 are 1940 to 1999.
   package static func fullYear(_ year: Int) -> Int { year < 40 ? 2000 + year : 1900 + year }
 
-  static let monthNames = ["JAN", "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC"].map {
-    Array($0.utf8)
-  }
+  /// The first three letters of a name are its abbreviation.
+  static let monthNames: [[UInt8]] =
+    "JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER".utf8.split(separator: 32)
+    .map { Array($0) }
 }
