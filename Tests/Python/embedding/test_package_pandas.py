@@ -77,13 +77,12 @@ def test_arguments_see_a_range_index(s: weir.Session) -> None:
     assert s.run('parquet::loadParquet("a.parquet", table([`w] as name, [`INT] as type))').columns == ["w"]
 
 
-def test_an_unnamed_index_of_dates_is_not_dropped_silently(s: weir.Session, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_unnamed_index_of_dates_is_not_dropped_silently(s: weir.Session) -> None:
     for value in (DATES, pa.Table.from_pandas(DATES), DATES.set_index("v", append=True)):
         with pytest.warns(UserWarning, match="has no name"):
             s["t"] = value
     DATES.to_parquet("a.parquet")
-    assert s.run('parquet::loadParquet("a.parquet")').columns == ["v"]
-    assert '"__index_level_0__" in `columnsToLoad`' in capsys.readouterr().err
+    assert s.run('parquet::loadParquet("a.parquet")').columns == ["v", "__index_level_0__"]
     table = s.run('parquet::loadParquet("a.parquet", , ["__index_level_0__", "v"])')
     assert table.fetchall() == [(dt.datetime(2024, 1, 2), 5), (dt.datetime(2024, 1, 3), 6)]
 

@@ -68,12 +68,17 @@ def test_no_flipped_bit_of_a_footer_changes_the_count_silently() -> None:
     assert set(run(script, "allWarningsAsErrors=true")[0]) == {"3", "refused"}
 
 
-def test_a_wrong_total_of_rows_only_warns() -> None:
+def test_a_total_above_the_rows_is_refused_and_one_below_warns() -> None:
     write("a.parquet", {"v": [1, 2, 3]})
     change_footer(lambda footer: footer.replace(b"\x16\x06\x19\x1c\x19", b"\x16\x08\x19\x1c\x19"))
     for source in SOURCES:
+        lines, messages = run(f"print(exec sum(v) from {source})")
+        assert lines == [] and "states 4 rows, but its row groups have 3" in messages
+    assert run('print(mr(parquet::parquetDS("a.parquet"), t -> sum(t.v), +))')[0] == ["6"]
+    change_footer(lambda footer: footer.replace(b"\x16\x08\x19\x1c\x19", b"\x16\x04\x19\x1c\x19"))
+    for source in SOURCES:
         lines, messages = run(f"print(exec sum(v) from {source})", "", "--warnings-as-errors")
-        assert lines == ["6"] and "states 4 rows, but its row groups have 3" in messages and "[row-count]" in messages
+        assert lines == ["6"] and "states 2 rows, but its row groups have 3" in messages and "[row-count]" in messages
 
 
 def test_metadata_that_is_no_string_is_skipped() -> None:

@@ -88,7 +88,7 @@ package enum FeatherCatalog {
     let mapped: MappedFile = try source.map()
     let file: IPCFile = try KernelError.inFile(source.path) { try IPCFile(mapped) }
     _ = try KernelError.inFile(source.path) { try file.rowCount() }
-    return try file.columnFields.filter { !ArrowReader.isPandasIndex($0.name) }.map { field in
+    return try file.columnFields(on: host).map { field in
       do {
         let reader: ArrowColumnReader = try ArrowColumnReader(field, on: host.disk)
         let times: ArrowTimes = ArrowTimes(zone: nil) { _ in }

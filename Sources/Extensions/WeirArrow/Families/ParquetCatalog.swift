@@ -26,7 +26,7 @@ package enum ParquetCatalog {
     Builtin("parquet::parquetDS(fileName, [schema])") { call in try naming(call) { try dataSources(call) } },
     Builtin("parquet::extractParquetSchema(fileName)") { call in
       try naming(call) {
-        let file = try ParquetArguments(call)
+        let file = try ParquetArguments(call, needsAllRows: false)
         let columns = file.shown
         let types = try StringVector(columns.map { file.typeName(of: $0) ?? "" })
         return .table(try Table(names: ["name", "type"], columns: [try StringVector(columns.map(\.name)), types]))
@@ -97,7 +97,7 @@ package enum ParquetCatalog {
   /// A data source for each row group, which calls `loadParquet`.
   private static func dataSources(_ call: borrowing Call) throws -> Cell {
     let source: DataFile = try call.session.dataFile(try call.string(0))
-    let file = try ParquetArguments(call, source)
+    let file = try ParquetArguments(call, source, needsAllRows: false)
     let far: [String] = try file.farColumns(try file.columnsToRead(call).1, groups: file.footer.rowGroups.indices)
     // The sources share the download of a URL. A local file is opened with the rights of the session that loads it.
     let held: DataFile? = source.disk is any URLDisk ? source : nil
@@ -130,20 +130,17 @@ package enum ParquetCatalog {
 private final class ParquetMetadata: Sendable {
   let status: FileStatus?
   let footer: ParquetFooter
-  /// The columns of the file, without an unnamed index of pandas.
+  /// The columns of the file, without an unnamed index of pandas that only numbers the rows.
   let shown: [ParquetColumn]
   let hidden: [ParquetColumn]
-  /// The notice for each hidden column that is not read.
-  let indexNotices: [String?]
 
   init(_ reader: ParquetReader, status: FileStatus?) throws {
     self.status = status
     footer = reader.footer
     var all: [ParquetColumn] = try reader.columns()
     for index in all.indices where all[index].hasFarTimestamps(in: footer) { all[index].field.milliseconds = .exact }
-    shown = all.filter { !ArrowReader.isPandasIndex($0.name) }
-    hidden = all.filter { ArrowReader.isPandasIndex($0.name) }
-    indexNotices = hidden.map { $0.indexNotice(of: reader.path, reader.footer) }
+    shown = all.filter { !$0.numbersRows(in: reader.footer) }
+    hidden = all.filter { $0.numbersRows(in: reader.footer) }
   }
 }
 
@@ -163,7 +160,10 @@ private final class ParquetArguments {
   /// - Parameters:
   ///   - held: the file, if the caller has resolved its name.
   ///   - known: is used if the file still has its size and time.
-  init(_ call: borrowing Call, _ held: DataFile? = nil, known: ParquetMetadata? = nil) throws {
+  ///   - needsAllRows: see `ParquetFooter.checkRowCount`.
+  init(
+    _ call: borrowing Call, _ held: DataFile? = nil, known: ParquetMetadata? = nil, needsAllRows: Bool = true
+  ) throws {
     first = call.index(of: "fileName")
     let site: Site = call.session.site
     let file: DataFile = try held ?? call.session.dataFile(try call.string(first))
@@ -172,8 +172,8 @@ private final class ParquetArguments {
     reader = try ParquetReader(file.path, on: file.disk, site, call.session.importObserver, footer: current?.footer)
     metadata = try current ?? ParquetMetadata(reader, status: status)
     zoneDisk = site.host.disk
-    if current == nil, let (text, hint) = footer.rowCountWarning(of: file.path) {
-      try call.warn(.rowCount, text, hint: hint, subject: text)
+    if current == nil {
+      try footer.checkRowCount(of: file.path, needsAllRows: needsAllRows, at: call.span, in: call.session)
     }
   }
 
@@ -224,7 +224,6 @@ private final class ParquetArguments {
   /// As `columns`, with the time zone of the session. Gives the notices about them.
   func columnsToRead(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
     var (names, read) = try columns(call)
-    if !call.has(first + 2) || call[first + 2].isVoid { call.session.site.notifyOnce(indexNotices(besides: read)) }
     call.session.site.notifyOnce(read.compactMap(\.notice))
     for index in read.indices { try call.session.arrowTimes.apply(to: &read[index].field, column: names[index]) }
     return (names, read)
@@ -235,15 +234,9 @@ private final class ParquetArguments {
     (try? column.emptyVector(on: zoneDisk)).map { TypeDesignator.name(of: $0) }
   }
 
-  private func indexNotices(besides read: [ParquetColumn]) -> [String] {
-    zip(hidden, metadata.indexNotices).compactMap { column, notice in
-      read.contains { $0.name == column.name } ? nil : notice
-    }
-  }
-
   /// The columns to read, and their names in the result. A schema whose names are all in the file chooses by name;
-  /// another one has a row for each column that is read, or for each column of the file. An unnamed index of pandas
-  /// is read only where it is named.
+  /// another one has a row for each column that is read, or for each column of the file. An index of pandas that only
+  /// numbers the rows is read only where it is named.
   private func columns(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
     let columns = shown + hidden
     let listed = try indices(call)

@@ -39,10 +39,12 @@ final class ArrowParts: FileParts {
       let mapped: MappedFile = try disk.map(path)
       let content: IPCFile = try KernelError.inFile(path) { try IPCFile(mapped) }
       var rowCount: Int = try KernelError.inFile(path) { try content.rowCount() }
-      var own: [IPCColumn] = content.columnFields.filter { !ArrowReader.isPandasIndex($0.name) }
+      var own: [IPCColumn] = try KernelError.inFile(path) { try content.columnFields(on: session.site.host) }
         .map { IPCColumn(field: $0) }
       let pandas: PandasMetadata = PandasMetadata(content.pandasText)
-      if let index = pandas.rangeIndex(besides: own.map(\.name), rowCount: own.isEmpty ? nil : rowCount) {
+      if let index = pandas.rangeIndex(
+        besides: own.map(\.name), rowCount: own.isEmpty ? nil : rowCount, unnamed: PandasMetadata.indexName)
+      {
         own.append(IPCColumn(field: ArrowField(name: index.name, format: "l"), rangeIndex: index))
         rowCount = index.count
       }

@@ -35,7 +35,6 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
     hasSessionZone = session.timeSeriesZone != nil
     columns = UnitedColumns(in: session)
     var stored: [ParquetColumn] = []
-    var indexNotice: String?
     for (path, result) in zip(paths, try footers(of: paths)) {
       try Interruption.check()
       do {
@@ -46,8 +45,7 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
             try ParquetReader(path, on: disk, site, nil, footer: footer).duckDBFields()
           }
         }
-        indexNotice = indexNotice ?? stored.last(where: Self.isLeftOut)?.indexNotice(of: path, footer)
-        columns.add(path, isNew ? stored.filter { !Self.isLeftOut($0) } : nil, hasRows: footer.rowCount > 0)
+        columns.add(path, isNew ? stored.filter { !$0.numbersRows(in: footer) } : nil, hasRows: footer.rowCount > 0)
         addParts(of: path, footer, isDecodedByWeir: stored.allSatisfy { $0.obstacle == nil })
       } catch {
         parts.append(Part(path: path, file: .failure(error)))
@@ -59,16 +57,9 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
     try columns.unite(in: session, isFar: { $0.hasFarTimestamps(in: footers[$1]) }) {
       hasValues($0, in: files[$1].path, footers[$1])
     }
-    if let indexNotice { site.notifyOnce([indexNotice]) }
     for (file, footer) in zip(files, footers) {
-      guard let (text, hint) = footer.rowCountWarning(of: file.path) else { continue }
-      try session.warn(.rowCount, at: .none, text, hint: hint, subject: text)
+      try footer.checkRowCount(of: file.path, needsAllRows: true, at: .none, in: session)
     }
-  }
-
-  /// An unnamed index of integers usually only numbers the rows.
-  private static func isLeftOut(_ column: ParquetColumn) -> Bool {
-    column.field.format == "l" && ArrowReader.isPandasIndex(column.name)
   }
 
   private func open(_ path: String) throws -> any OpenFile {

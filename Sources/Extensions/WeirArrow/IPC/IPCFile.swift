@@ -86,8 +86,19 @@ struct IPCFile {
     return Message(kind: kind, header: header, content: content, body: body, end: start + size + body.count)
   }
 
-  /// The names and types of the columns.
-  var columnFields: [ArrowField] { fields.map(\.field) }
+  /// The names and types of the columns, without an unnamed index of pandas that only numbers the rows.
+  func columnFields(on host: Host) throws -> [ArrowField] {
+    try fields.map(\.field).filter { field in
+      guard field.format == "l", ArrowReader.isPandasIndex(field.name),
+        let index = try read(columns: [field.name], times: ArrowTimes(zone: nil) { _ in }, on: host).table?.snapshot
+          .columns[0]
+      else { return true }
+      return try (0..<index.count).contains { row in
+        try Interruption.check(atRow: row)
+        return !PandasMetadata.rowNumbers.contains(index.cell(at: row).rawInteger)
+      }
+    }
+  }
 
   /// Adds up the lengths of the batches, without reading a column.
   /// - Throws: `.value` for damage; `.range` for more rows than a table can have.
@@ -116,7 +127,8 @@ struct IPCFile {
     if let missing = names?.first(where: { name in !fields.contains { $0.field.name == name } }) {
       throw KernelError(.name, "there is no column `\(missing)`")
     }
-    let isRead = fields.map { names?.contains($0.field.name) ?? true }
+    let wanted: Set<String> = try Set(names ?? columnFields(on: host).map(\.name))
+    let isRead = fields.map { wanted.contains($0.field.name) }
     let chosen = zip(fields, isRead).filter(\.1).map(\.0)
     var root = ArrowField(name: "", format: "+s")
     root.children = chosen.map(\.field)

@@ -12,15 +12,18 @@ package final class ArrowReader {
   private let columns: [ArrowColumnReader]
   private let pandas: PandasMetadata
   private let threads: any Threads
+  private let keepsIndex: Bool
   private var rowCount = 0
   /// Is told of empty strings; nil once it has been.
   private var noteLoss: ((ImportLoss) -> Void)?
 
+  /// - Parameter keepsIndex: whether an unnamed index of pandas becomes a column, as it does for files.
   /// - Throws: `.type`, with the name of a column whose type Weir does not have.
-  init(_ field: ArrowField, on host: Host, noteLoss: ((ImportLoss) -> Void)?) throws {
+  init(_ field: ArrowField, on host: Host, keepsIndex: Bool = true, noteLoss: ((ImportLoss) -> Void)?) throws {
+    self.keepsIndex = keepsIndex
     self.noteLoss = noteLoss
     isTable = field.format == "+s"
-    childIndices = field.children.indices.filter { !ArrowReader.isPandasIndex(field.children[$0].name) }
+    childIndices = field.children.indices.filter { keepsIndex || !ArrowReader.isPandasIndex(field.children[$0].name) }
     let fields = isTable ? childIndices.map { field.children[$0] } : [field]
     names = fields.map(\.name)
     pandas = PandasMetadata(field.pandasText)
@@ -34,7 +37,7 @@ package final class ArrowReader {
   private convenience init(_ schema: ArrowSchema, _ times: ArrowTimes?, on host: Host) throws {
     var field = try ArrowField(schema)
     try times?.apply(to: &field, column: field.name)
-    try self.init(field, on: host, noteLoss: times?.noteLoss)
+    try self.init(field, on: host, keepsIndex: false, noteLoss: times?.noteLoss)
   }
 
   /// pandas adds these columns for an index without a name, as a filter leaves it.
@@ -137,7 +140,9 @@ package final class ArrowReader {
 
   func finish() throws -> Cell {
     guard isTable else { return .vector(columns[0].vector) }
-    guard let index = pandas.rangeIndex(besides: names, rowCount: names.isEmpty ? nil : rowCount) else {
+    let unnamed: String? = keepsIndex ? PandasMetadata.indexName : nil
+    guard let index = pandas.rangeIndex(besides: names, rowCount: names.isEmpty ? nil : rowCount, unnamed: unnamed)
+    else {
       return .table(try Table(names: names, columns: vectors))
     }
     return .table(try Table(names: names + [index.name], columns: vectors + [try index.vector()]))

@@ -25,6 +25,8 @@ struct PandasMetadata {
   }
 
   static let key = "pandas"
+  /// The name of the column for an index without one.
+  static let indexName: String = "__index_level_0__"
   static let periodExtension = "pandas.period"
 
   /// An unnamed index with other integers likely holds data, such as dates of eight digits or Unix times.

@@ -34,9 +34,9 @@ extension ParquetColumn {
     return isKnown ? false : nil
   }
 
-  /// Whether the statistics show only integers that may be the numbers of rows.
+  /// Whether it is an unnamed index of pandas whose statistics show only integers that may be the numbers of rows.
   func numbersRows(in footer: ParquetFooter) -> Bool {
-    guard isStored, field.format.count == 1, "cCsSiIlL".contains(field.format) else { return false }
+    guard isStored, field.format == "l", ArrowReader.isPandasIndex(name) else { return false }
     return footer.rowGroups.compactMap(statistics).allSatisfy { chunk in
       [chunk.least, chunk.greatest].allSatisfy {
         PandasMetadata.rowNumbers.contains(Self.integer(footer.statistic($0)) ?? 0)

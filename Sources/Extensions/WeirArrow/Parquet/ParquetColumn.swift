@@ -81,7 +81,8 @@ struct ParquetColumn: DeclaredColumn {
     }
     if hasStructs { rename(&columns, footer) }
     let names: [String] = columns.map { $0.name }
-    guard let index = pandas.rangeIndex(besides: names, rowCount: footer.rowCount, unnamed: "__index_level_0__") else {
+    guard let index = pandas.rangeIndex(besides: names, rowCount: footer.rowCount, unnamed: PandasMetadata.indexName)
+    else {
       return columns
     }
     let field = ArrowField(name: index.name, format: "l")
@@ -153,13 +154,6 @@ struct ParquetColumn: DeclaredColumn {
     {
       field.format = field.format.prefix(4) + zone
     }
-  }
-
-  /// The notice for an unnamed index of pandas that is not read; nil if it only numbers the rows.
-  func indexNotice(of path: String, _ footer: ParquetFooter) -> String? {
-    guard !numbersRows(in: footer) else { return nil }
-    return "the unnamed pandas index of '\(path)' is left out; to read it, name \"\(name)\" in `columnsToLoad` of "
-      + "`\(Self.loaderName)`"
   }
 
   /// Reads the values in another format. DuckDB converts them by `value`, and `ParquetVectorBuilder` by the format.

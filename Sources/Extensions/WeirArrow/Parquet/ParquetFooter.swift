@@ -1,4 +1,6 @@
 import WeirHost
+import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 /// The metadata at the end of a Parquet file.
@@ -79,13 +81,16 @@ final class ParquetFooter: @unchecked Sendable {
     return rowGroups[first..<rowGroups.partitionPoint { $0.firstRow < rows.upperBound }]
   }
 
-  /// The warning for a file whose total differs from the rows of its groups. Some writers leave the total at 0.
-  func rowCountWarning(of path: String) -> (text: String, hint: String)? {
-    guard statedRowCount != rowCount, statedRowCount != 0 else { return nil }
-    return (
-      "'\(path)' states \(statedRowCount) rows, but its row groups have \(rowCount), which are read",
-      "the file may be damaged; copy or write it again"
-    )
+  /// Reports a total that differs from the rows of the groups. Some writers leave the total at 0.
+  /// - Parameter needsAllRows: refuses a file whose groups have fewer rows.
+  func checkRowCount(of path: String, needsAllRows: Bool, at span: SourceSpan, in session: SessionContext) throws {
+    guard statedRowCount != rowCount, statedRowCount != 0 else { return }
+    let text: String = "'\(path)' states \(statedRowCount) rows, but its row groups have \(rowCount)"
+    let hint: String = "the file may be damaged; copy or write it again"
+    guard needsAllRows, statedRowCount > rowCount else {
+      return try session.warn(.rowCount, at: span, text, hint: hint, subject: text)
+    }
+    try session.refuse(.rowCount, at: span, text, spelling: hint + ", or read its groups with `parquet::parquetDS`")
   }
 
   /// Whether both files have the same columns, which are read in the same way.

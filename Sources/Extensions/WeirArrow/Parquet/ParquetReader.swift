@@ -145,8 +145,6 @@ struct ParquetReader {
       let connection: DuckDBConnection = try isLong ? DuckDBConnection(on: host) : DuckDBConnection.serial(on: host)
       return try connection.query("select \(items) from read_parquet(\(source())\(tail)", observer: observer) {
         $1 = chosen[$0].field
-        // The reader would drop a column that has the name of a pandas index.
-        if ArrowReader.isPandasIndex($1.name) { $1.name = "index" }
       }
     }
     // Some versions of DuckDB end a stream at an error without reporting it.
