@@ -22,12 +22,12 @@ private func notices(_ bytes: [UInt8]) throws -> [String] {
   ("d\n3/5/2024\n", ", line 2: `d` is read as strings, because dates such as '3/5/2024' can be read in two ways"),
   ("a;x\n1;800\n2;24.000\n", ", line 3: `x` is read as strings, because the mark in '24.000'"),
   ("a;x\n1;1,234\n", ", line 2: `x` is read as strings, because the mark in '1,234'"),
-  ("code\n600104\n", ", line 2: `code` is read as dates (yyMMdd), because all cells fit, such as '600104'"),
+  ("code\n600104\n", ", line 2: `code` is read as numbers, although all cells fit yyMMdd, such as '600104'"),
   ("t\n2024-03-08 09:30:00+00\n2024-03-08 09:30:00+01\n", ", line 3: `t` is converted to UTC"),
   ("{\"x\":1}\n{\"x\":\"tbd\"}\n", ", object 2: \"x\" is read as strings, because of the value \"tbd\""),
-  ("a, b\n1, Lee\n", ", line 2: `b` keeps the spaces around cells such as 'Lee'"),
+  ("a,b\n1, Lee\n", ", line 2: `b` keeps the spaces around cells such as 'Lee'"),
   ("a,b\r\n1,Kim\r\n2,Lee \r\n", ", line 3: `b` keeps the spaces around cells such as 'Lee'"),
-  ("a,b\n1,2\n,\n,\n", ", line 3: the records from here on have only empty cells"),
+  ("Title\na,b\n1,2\n", ": 1 line above the table is skipped"),
 ])
 func aGuessHasOneNotice(text: String, start: String) throws {
   let shown = try notices(Array(text.utf8))
@@ -38,11 +38,6 @@ func aGuessHasOneNotice(text: String, start: String) throws {
   let rows = String(repeating: "10,a text of some length\n", count: 30_001)
   let shown = try notices(Array("x,y\n\(rows)open,z\n\(rows)".utf8))
   #expect(shown.count == 1 && shown[0].hasPrefix(", line 30003: `x` is read as strings, because of the cell 'open'"))
-}
-
-@Test func aNoticeNamesTheCodePage() throws {
-  let shown = try notices(Array("name\nM".utf8) + [0xFC] + Array("ller\n".utf8))
-  #expect(shown.count == 1 && shown[0].hasPrefix(" is not UTF-8 and is read as WINDOWS-1252"))
 }
 
 @Test func ordinaryColumnsHaveNoNotice() throws {

@@ -49,7 +49,7 @@ private let readCases = [
     "moments", "d,t,n,s,m\n2018.09.03,2018-09-03T09:30:06.5,09:30:06.000000001,09:30:06,09:30m\n",
     ["DATE", "TIMESTAMP", "NANOTIME", "SECOND", "MINUTE"],
     [["2018.09.03"], ["2018.09.03T09:30:06.500"], ["09:30:06.000000001"], ["09:30:06"], ["09:30m"]]),
-  ReadCase("digits that are dates", "d,e\n20180903,180903\n", ["DATE", "DATE"], [["2018.09.03"], ["2018.09.03"]]),
+  ReadCase("digits that are dates", "d,e\n20180903,180903\n", ["DATE", "INT"], [["2018.09.03"], ["180903"]]),
   ReadCase("no header", "1,x\n2,y\n", ["INT", "SYMBOL"], [["1", "2"], ["x", "y"]]),
   ReadCase("booleans", "b\ntrue\nFalse\n\n", ["BOOL"], [["true", "false"]]),
   ReadCase("long digits", "x\n26.120000000000001\n1e300\n-0.5\n", ["DOUBLE"], [["26.12", "1e+300", "-0.5"]]),

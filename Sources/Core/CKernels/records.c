@@ -17,19 +17,26 @@ static inline __attribute__((always_inline)) uint64_t bits_of(const uint8_t *byt
 }
 
 WEIR_CLONES_256
-void weir_count_bytes(const uint8_t *bytes, size_t count, uint8_t first, uint8_t second, size_t *counts) {
+int weir_count_bytes(const uint8_t *bytes, size_t count, uint8_t first, uint8_t second, size_t *counts) {
     size_t firsts = 0, seconds = 0, offset = 0;
+    byte_block all = 0;
     for (; offset + 64 <= count; offset += 64) {
+        byte_block block;
+        memcpy(&block, bytes + offset, sizeof block);
+        all |= block;
         firsts += (size_t)__builtin_popcountll(bits_of(bytes + offset, first));
         seconds += (size_t)__builtin_popcountll(bits_of(bytes + offset, second));
     }
+    uint8_t bits = __builtin_reduce_or(all);
 #pragma clang loop vectorize(disable) unroll(disable)
     for (; offset < count; offset++) {
+        bits |= bytes[offset];
         firsts += bytes[offset] == first;
         seconds += bytes[offset] == second;
     }
     counts[0] = firsts;
     counts[1] = seconds;
+    return bits < 0x80;
 }
 
 WEIR_CLONES_256

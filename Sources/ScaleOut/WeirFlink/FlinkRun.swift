@@ -96,7 +96,9 @@ package struct FlinkRun {
       let input = FlinkInput(
         named.table, path: named.path, copyPath: FilePath.join(work, "input\(index + 1).csv"),
         for: jobs.filter { $0.input == index }, on: session.host)
-      let notices = try input.read(writesCopy: request.mode != .plan, keepsRows: request.mode == .verify)
+      let notices = try input.read(
+        encoding: session.site.settings.configuration.defaultEncoding, writesCopy: request.mode != .plan,
+        keepsRows: request.mode == .verify)
       for notice in notices { notify("weir: \(notice)") }
       return input
     }

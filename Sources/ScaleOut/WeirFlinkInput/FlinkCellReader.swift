@@ -67,7 +67,9 @@ package struct FlinkCellReader {
     return values
   }
 
-  private static func isMissing(_ cell: String) -> Bool { ValueRecords.isMissing(cell.filter { !$0.isWhitespace }) }
+  private static func isMissing(_ cell: String) -> Bool {
+    ValueRecords.value(of: cell.filter { !$0.isWhitespace }) == nil
+  }
 
   private func isInRange(_ numbers: Vector, _ row: Int, _ type: ElementType) -> Bool {
     if type.isFloating { return numbers.pointer(Double.self)[row].isFinite }

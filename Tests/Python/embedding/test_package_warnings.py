@@ -32,7 +32,7 @@ EXAMPLES = [
     ("lost-fraction", "insert into d.m values (?, ?)", [1000, 0.4]),
     ("lost-time", "update t set day = ts where id > ?", [0]),
     ("changed-columns", 'saveText(t, "a.csv"); saveText(table(1 2 as id), "b.csv"); loadText(?)', ["*.csv"]),
-    ("skipped-files", 'mkdir("f"); saveText(t, "f/a.csv"); saveText(t, ?); select * from "f"', ["f/b.txt"]),
+    ("invalid-bytes", 'saveTextFile(fromUTF8("v\\né", "latin1"), "a.csv"); size(loadText(?))', ["a.csv"]),
     ("missed-labels", "asFreq(indexedSeries(t.ts, t.qty), ?)", ["D"]),
     ("index-range", "x[?]", [-1]),
     ("index-range", "x[?]", [3]),
@@ -49,7 +49,7 @@ EXAMPLES = [
     ("midnight-match", "select * from d.m where ts = ?", [dt.date(2024, 3, 15)]),
     ("metric-order", ENGINE.format("max(qty), min(qty)"), [1000]),
     ("late-rows", "e = " + ENGINE.format("min(qty), max(qty)") + "; append!(e, t[2 0])", [1000]),
-    ("file-format", "saveText(t, ?)", ["t.json"]),
+    ("file-format", 'saveTextFile("a,b\\n1\\n2,3", "a.csv"); loadText(?)', ["a.csv"]),
     ("unused-option", "database(, VALUE, 1 2, engine=?)", ["TSDB"]),
     ("day-interval", "set timezone 'Asia/Shanghai';\nselect count(*) from d.m where v > ? interval(24h)", [0]),
     ("mixed-tables", METERS + "select diff(v) from d.s where v > ?", [0]),
@@ -80,7 +80,7 @@ REFUSED = [
 ELSEWHERE = "partial-checkpoint repeated-results local-engine fewer-columns join-backlog"
 ELSEWHERE += " graph-cycle changed-state"
 ELSEWHERE += " unrepeatable-step result-order result-loss edited-state source-gap"
-ELSEWHERE += " mixed-zones table-format row-count renamed-columns"
+ELSEWHERE += " mixed-zones row-count renamed-columns"
 ELSEWHERE += " short-window waiting-rows idle-engine different-zones"
 ELSEWHERE += " lost-rows temporary-table"
 ELSEWHERE += " time-unit date-unit"

@@ -98,7 +98,7 @@ def test_numbers_after_strings_or_before_nulls_are_quiet():
     assert run(script) == (["3", "9"], "")
 
 
-DAYS = {"d/1.csv": "k,old,v\n1,x,1\n", "d/2.csv": "V,k,new\n2.5,2,2024-01-02\n", "d/3.csv": "k\n1\n"}
+DAYS = {"d/1.csv": "k,old,v\n1,x,1\n", "d/2.csv": "V,k,new,old\n2.5,2,2024-01-02,\n", "d/3.csv": "k\n1\n"}
 
 
 @pytest.mark.parametrize(
@@ -117,7 +117,7 @@ def test_columns_come_and_go(source):
     write(DAYS)
     lines, messages = run(f"select * from {source}", "--warnings-as-errors")
     assert lines == ["k,old,v,new", "1,x,1,", "2,,2.5,2024.01.02", "1,,,"]
-    assert "`old` in 'd/2.csv' and 1 other file; `v` in 'd/3.csv'; `new` in 'd/1.csv' and 1 other file" in messages
+    assert "`old`, `v` in 'd/3.csv'; `new` in 'd/1.csv' and 1 other file" in messages
     assert "[changed-columns]" in messages
 
 
@@ -190,8 +190,9 @@ def test_bad_null_marks_are_rejected():
 )
 def test_a_skipped_data_file_is_named_with_a_pattern_that_reads_it(name, content):
     write({"d/a.csv": "v\n1\n", f"d/{name}": content, "d/README": "Sales, by day\nAsk Ann, or Bob\n"})
-    lines, messages = run('for (i in 1..2) print(exec sum(v) from "d")', "--warnings-as-errors")
-    assert (lines, messages.count("[skipped-files]"), name in messages) == (["1", "1"], 1, True)
+    lines, messages = run('print(exec sum(v) from "d")')
+    assert (lines, name in messages, 'only the others with "d/**/*.csv"' in messages) == ([], True, True)
+    assert run('print(exec sum(v) from "d/**/*.csv")') == (["1"], "")
     assert "README" not in messages
     pattern = re.search(r'with ("[^"]+")', messages)[1]
     assert run(f"print(exec sum(v) from {pattern})") == (["10"], "")

@@ -83,10 +83,10 @@ def test_json_reports_its_losses(tmp_path: Path, kind: str, bad: str, warning: s
         ("a;b;c\n1;2;3\n4;5\n6;7\n", "a,b,c\n1,2,3\n4,5,\n6,7,\n", "line 3"),
         ("Title\r\na\tb\tc\r\n1\t2\r\n4\t5\r\n", "a,b,c\n1,2,\n4,5,\n", "line 3"),
         ('"x","y"\n"r1",1,2\n"r2",3,4\n', "col0,x,y\nr1,1,2\nr2,3,4\n", "row names"),
-        ("a;b\n1;2\n3;4;5\n", "a_b\n1;2\n3;4;5\n", "`delimiter`"),
+        ("a;b\n1;2\n3;4;5\n", "", "`rejects`"),
         ("team,1st\nAjax,won\n", "col0,col1\nteam,1st\nAjax,won\n", "containHeader=true"),
         ("land,2019,2020\nNL,5,6\n", "col0,col1,col2\nland,2019,2020\nNL,5,6\n", "containHeader=true"),
-        ("day\n15/03/24\n", "day\n2015.03.24\n", '"dd/MM/yy"'),
+        ("day\n15/03/24\n", "day\n15/03/24\n", '"dd/MM/yy"'),
     ],
 )
 def test_a_guess_names_its_remedy(tmp_path: Path, load: str, content: str, rows: str, remark: str) -> None:

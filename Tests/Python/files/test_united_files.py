@@ -150,13 +150,15 @@ def write_kind(path: str, columns: dict[str, list[object]]) -> None:
 
 
 @pytest.mark.parametrize("ending", ["parquet", "arrow", "csv", "jsonl"])
-def test_a_change_of_columns_warns(ending: str) -> None:
+def test_a_renamed_column_is_refused(ending: str) -> None:
     write_kind(f"d/0.{ending}", {"id": []})
     write_kind(f"d/1.{ending}", {"id": [1], "px": [1.5]})
     write_kind(f"d/2.{ending}", {"id": [2], "price": [2.5]})
+    lines, messages = run('print(exec sum(px) from "d/*")')
+    assert lines == [] and f"only 'd/1.{ending}' has `px`, and only 'd/2.{ending}' has `price`" in messages
+    write_kind(f"d/2.{ending}", {"id": [2], "px": [1.0], "price": [2.5]})
     lines, messages = run('print(exec sum(px) from "d/*")', "", "--warnings-as-errors")
-    assert lines == ["1.5"]
-    assert f"`px` in 'd/2.{ending}'; `price` in 'd/1.{ending}';" in messages and "[changed-columns]" in messages
+    assert lines == ["2.5"] and f"`price` in 'd/1.{ending}';" in messages and "[changed-columns]" in messages
 
 
 @pytest.mark.parametrize("ending", ["parquet", "arrow", "csv"])
@@ -241,13 +243,13 @@ def test_a_loop_gets_one_notice_of_renamed_columns() -> None:
         ("metadata/v1.metadata.json", "Iceberg"),
     ],
 )
-def test_a_table_format_warns(log: str, name: str) -> None:
+def test_a_table_format_is_refused(log: str, name: str) -> None:
     write(f"lake/t/{log}", "{}")
     write("lake/t/data/k=1/0.parquet", {"v": [1]})
     Path("link").symlink_to("lake/t/data")
     for source in ["lake", "lake/t/", "lake/t/data/k=1", "lake/t/**/*.parquet", "link"]:
-        lines, messages = run(f'print(exec sum(v) from "{source}")', "", "--warnings-as-errors")
-        assert lines == ["1"] and f"lake/t' is a table of {name}" in messages and "[table-format]" in messages, source
+        lines, messages = run(f'print(exec sum(v) from "{source}")')
+        assert lines == [] and f"lake/t' is a table of {name}" in messages, source
     write("plain/metadata/notes.md", "")
     write("plain/0.parquet", {"v": [2]})
     assert run('print(exec v from "lake/t/data/k=1/0.parquet"); print(exec v from "plain")') == (["[1]", "[2]"], "")
@@ -276,7 +278,8 @@ def test_what_is_not_read_as_written_gets_a_notice(source: str) -> None:
     for index, is_data in [([5, 1, 9], False), ([start, start + 7, start + 9], True), (range(start, start + 3), True)]:
         pd.DataFrame({"v": [1, 2, 3]}, index=index).to_parquet("a.parquet")
         lines, messages = run(f"select * from {source}")
-        assert (lines, "unnamed pandas index" in messages) == (["v", "1", "2", "3"], is_data)
+        wanted = ["v,__index_level_0__", *(f"{row + 1},{label}" for row, label in enumerate(index))]
+        assert (lines, messages) == (wanted if is_data else ["v", "1", "2", "3"], "")
     assert run('print(parquet::loadParquet("a.parquet", , "__index_level_0__").values()[0][1])')[0] == [str(start + 1)]
 
 
@@ -317,7 +320,10 @@ def random_day(chance: random.Random, day: int) -> pa.Table:
         "at": some(instant, *(pa.timestamp(unit, zone) for unit in ("ms", "us") for zone in zones)),
         "day": pa.array([day] * count, chance.choice([pa.int32(), pa.int64()])),
     }
-    names = [name for name in columns if day == 0 or chance.random() < (0.5 if name == "day" else 0.9)]
+    # No two days each lack a column of the other.
+    names = list(columns)[chance.choice([0, 0, 0, 1, 2, 4]) if day else 0 :]
+    if day and chance.random() < 0.5:
+        names.remove("day")
     ids = pa.array(range(100 * day, 100 * day + count), pa.int64())
     return pa.table({"id": ids} | {name: columns[name] for name in chance.sample(names, len(names))})
 

@@ -144,4 +144,4 @@ def test_a_damaged_byte_gives_the_same_rows_or_an_error(tmp_path: Path) -> None:
 def test_other_archives(tmp_path: Path) -> None:
     np.savez_compressed(tmp_path / "a.npz", x=np.arange(3))
     assert load(tmp_path, 'loadNpz("a.npz").x') == ([0, 1, 2], "")
-    assert "no .xlsx workbook" in load(tmp_path, 'loadText("a.npz")')[1]
+    assert "is no text file" in load(tmp_path, 'loadText("a.npz")')[1]

@@ -1,10 +1,12 @@
 """The routes and the WebSocket of the console, without a browser. Tests/Console has the tests of its page."""
 
 import gzip
+import io
 import json
 import re
 import subprocess
 import urllib.parse
+import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -414,6 +416,19 @@ def test_an_import_corrects_a_column_with_an_odd_name(connect: Connect, tmp_path
     schema = [{"name": column["name"], "type": "DOUBLE"} for column in upload(page, "a", content)["table"]["columns"]]
     table = upload(page, "a", content, schema=schema)["table"]
     assert (table["columns"][0]["type"], table["rows"][0][0]) == ("DOUBLE", "7")
+
+
+def test_an_import_needs_the_encoding_and_finds_the_layout(connect: Connect) -> None:
+    page, content = connect(), "# export\nn; s;\n1; Łódź;\n; ;\n".encode("cp1250")
+    assert "'a.csv', line 3: the text is not valid UTF-8" in upload(page, "a.csv", content)
+    result = upload(page, "a.csv", content, encoding="cp1250")
+    assert result["table"]["rows"] == [["1", "Łódź"]] and 'encoding="cp1250"' in result["script"]
+    assert upload(page, "a.csv", content, encoding="cp1250", keepEmptyRows=True)["table"]["rowCount"] == 2
+    assert upload(page, "a.json", b'{"r": [{"n": 1}]}', recordPath="r")["table"]["rows"] == [["1"]]
+    archive = io.BytesIO()
+    with zipfile.ZipFile(archive, "w") as writer:
+        writer.writestr("a.dat", "n   v\n1  20\n")
+    assert upload(page, "a.zip", archive.getvalue())["table"]["rows"] == [["1", "20"]]
 
 
 @pytest.mark.parametrize("delimiter", ["\t", " ", "\\"])

@@ -237,7 +237,7 @@ async def test_definitions(client, text, file, place):
 
 
 async def test_references_across_use(client):
-    (client.root / "closed 文件.dos").write_bytes('use fin::prices\n"价格"; fin::prices::vwap(1, 2)\n'.encode("gbk"))
+    (client.root / "closed 文件.dos").write_bytes('use fin::prices\n"价格"; fin::prices::vwap(1, 2)\n'.encode("utf-16"))
     (client.root / "other.dos").write_text("// use\ndef vwap(x): x\nvwap(1)\n")
     cursor = await show(client, "use fin::prices\n" + TRADES + "select vw|ap(price, 1) from trades // vwap\n")
     context = types.ReferenceContext(include_declaration=True)

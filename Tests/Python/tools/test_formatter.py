@@ -109,7 +109,7 @@ def test_comments_and_strings():
 
 @pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r", "\r\r\n"])
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32", "gbk", "big5", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-32", "gbk", "big5", "cp1252"])
 def test_encoding_and_line_ends_stay(tmp_path, encoding, end):
     word = {"cp1252": "größe", "big5": "成交價格的平均值"}.get(encoding, "成交价格的平均值")
     text, expected = (

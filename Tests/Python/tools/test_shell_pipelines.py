@@ -82,4 +82,4 @@ def test_appending_columns_in_another_order(tmp_path: Path, name: str) -> None:
 
 
 def test_csv_under_the_name_of_json(tmp_path: Path) -> None:
-    assert "gets CSV, not JSON" in weir(tmp_path, "-c", 'saveText(table(1 as a), "o.json")').stderr
+    assert "would get CSV, not JSON" in weir(tmp_path, "-c", 'saveText(table(1 as a), "o.json")').stderr

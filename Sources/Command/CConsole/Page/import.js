@@ -8,7 +8,15 @@ const bytesMax = 64 << 20;
 const sampleCount = 4;
 const types = `BOOL INT LONG FLOAT DOUBLE DECIMAL64(2) DECIMAL64(4) SYMBOL STRING DATE MONTH TIME MINUTE SECOND DATETIME
   TIMESTAMP NANOTIME NANOTIMESTAMP UUID IPADDR`.split(/\s+/);
-const delimiters = { "": "detect", ",": "comma", ";": "semicolon", "\t": "tab", "|": "|", " ": "space" };
+const delimiters = {
+  "": "detect",
+  ",": "comma",
+  ";": "semicolon",
+  "\t": "tab",
+  "|": "|",
+  " ": "space",
+  "\\s+": "runs of spaces",
+};
 const headers = { "": "detect", true: "column names", false: "data" };
 const patterns = ["M/d/yyyy", "d/M/yyyy", "MMM d yyyy", "d MMM yyyy", "yyyyMMdd", "M/d/yyyy H:mm", "d/M/yyyy H:mm:ss"];
 
@@ -55,7 +63,7 @@ export class Importer {
   #begin(file) {
     if (file.size > bytesMax) return this.#offer(`${file.name} is too large. Use loadText on the server.`);
     const destination = new Destination(this.connection, file.name, this.storedTables());
-    const layout = { delimiter: "", skipRows: 0 };
+    const layout = { delimiter: "" };
     // `guess` is the answer without a schema, `made` is the variable of the last import, and `adopted` has the types
     // that the schema has taken from an existing table.
     this.#open({ file, destination, layout, schema: [], guess: null, made: undefined, adopted: "" });
@@ -196,22 +204,28 @@ function layoutFields(job, update) {
   };
   const flag = (label, key) =>
     field(label, key, (isOn) => isOn || undefined, "input", { type: "checkbox", checked: layout[key] === true });
+  const text = (label, key, placeholder) =>
+    field(label, key, String, "input", { placeholder, value: layout[key] ?? "" });
+  const lines = { type: "number", min: 0, max: 1024, placeholder: "detect", value: layout.skipRows ?? "" };
   // The names are unknown until a sheet has been read.
   const sheet = sheets
     ? choice("Sheet", "sheet", String, [["", "the first"], ...sheets.map((name) => [name, name])])
-    : field("Sheet", "sheet", String, "input", { placeholder: "the first", value: layout.sheet ?? "" });
+    : text("Sheet", "sheet", "the first");
   return [
     html(
       "div",
       {},
       isWorkbook ? sheet : choice("Delimiter", "delimiter", String, Object.entries(delimiters)),
-      field("Lines to skip", "skipRows", Number, "input", { type: "number", min: 0, max: 1024, value: layout.skipRows }),
+      field("Lines to skip", "skipRows", (value) => (value ? Number(value) : undefined), "input", lines),
+      !isWorkbook && text("Encoding", "encoding", "such as gbk"),
+      /\.(geo)?json/i.test(job.file.name) && text("Path of the records", "recordPath", "such as result.rows"),
     ),
     html(
       "div",
       {},
       choice("First line", "containHeader", (value) => (value ? value === "true" : undefined), Object.entries(headers)),
       !isWorkbook && flag("Pad short rows", "nullPadding"),
+      !isWorkbook && flag("Keep empty rows", "keepEmptyRows"),
       flag("Skip bad rows", "rejects"),
     ),
   ];

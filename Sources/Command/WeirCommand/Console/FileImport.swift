@@ -15,13 +15,11 @@ struct FileImport {
   private let bytes: ArraySlice<UInt8>
   /// The names, types and date patterns that replace the guess; empty for none.
   private let schema: [(name: String, type: String, format: String)]
-  /// The delimiter of a text file; empty for the detected one.
-  private let delimiter: String
-  /// The lines that are skipped at the start of a text file.
-  private let skippedRows: Int
-  /// The sheet of a workbook; empty for the first.
-  private let sheet: String
-  /// The arguments `containHeader` and `nullPadding`, where the request has them.
+  /// The arguments of `loadText` that are strings, such as `delimiter`, where the request has them.
+  private let texts: [(name: String, value: String)]
+  /// The lines that are skipped at the start of a text file; nil for the detected titles.
+  private let skippedRows: Int?
+  /// The arguments of `loadText` that are true or false, where the request has them.
   private let flags: [String]
   /// Whether bad rows are skipped into a second table.
   private let skipsBadRows: Bool
@@ -44,18 +42,20 @@ struct FileImport {
     variable = request.member("variable")?.text
     replaces = variable != nil && request.member("replaces")?.text == variable
     target = request.member("target")
-    delimiter = request.member("delimiter")?.text ?? ""
-    guard let skippedRows = request.member("skipRows").map(\.wholeNumber) ?? 0 else {
-      throw KernelError.value("`skipRows` must be a whole number")
+    texts = ["delimiter", "encoding", "sheet", "recordPath"].map { ($0, request.member($0)?.text ?? "") }
+      .filter { !$0.1.isEmpty }
+    skippedRows = try request.member("skipRows").map {
+      guard let count = $0.wholeNumber else { throw KernelError.value("`skipRows` must be a whole number") }
+      return count
     }
-    self.skippedRows = skippedRows
-    sheet = request.member("sheet")?.text ?? ""
     func flag(_ name: String) throws -> Bool? {
       guard let value = request.member(name) else { return nil }
       guard case .bool(let flag) = value else { throw KernelError.value("`\(name)` must be true or false") }
       return flag
     }
-    flags = try ["containHeader", "nullPadding"].compactMap { name in try flag(name).map { "\(name)=\($0)" } }
+    flags = try ["containHeader", "nullPadding", "keepEmptyRows"].compactMap { name in
+      try flag(name).map { "\(name)=\($0)" }
+    }
     skipsBadRows = try flag("rejects") ?? false
     schema = try (request.member("schema")?.elements ?? []).map { column in
       guard let name = column.member("name")?.text, let type = column.member("type")?.text else {
@@ -148,10 +148,10 @@ struct FileImport {
     reader.timeSeriesZone = session.timeSeriesZone
     let columns: [Vector] = try schemaColumns.map { try StringVector($0.texts) }
     reader.globals.set("filePath", .string(path))
-    reader.globals.set("fieldDelimiter", .string(delimiter))
+    reader.refusesInvalidBytes = true
+    for (name, value) in texts { reader.globals.set(name + "Text", .string(value)) }
     reader.globals.set("columnTypes", .table(try Table(names: schemaColumns.map(\.name), columns: columns)))
-    reader.globals.set("sheetName", .string(sheet))
-    let load: String = call(path: "filePath", delimiter: "fieldDelimiter", sheet: "sheetName", rejects: "skipped")
+    let load: String = call(path: "filePath", texts: texts.map { "\($0.name)=\($0.name)Text" }, rejects: "skipped")
     try reader.run("skipped = \(Self.emptyRejects)\nloaded = \(load)", name: "import")
     return (
       EmbeddedValue(reader.globals.value("loaded") ?? .void), EmbeddedValue(reader.globals.value("skipped") ?? .void)
@@ -159,12 +159,11 @@ struct FileImport {
   }
 
   /// The parameters are the expressions that stand for these values in the script.
-  private func call(path: String, delimiter delimiterText: String, sheet sheetText: String, rejects: String) -> String {
+  private func call(path: String, texts: [String], rejects: String) -> String {
     var arguments = [path]
-    if isText, !delimiter.isEmpty { arguments.append("delimiter=\(delimiterText)") }
+    if isText { arguments += texts }
     if !schema.isEmpty { arguments.append("schema=columnTypes") }
-    if isText, skippedRows != 0 { arguments.append("skipRows=\(skippedRows)") }
-    if isText, !sheet.isEmpty { arguments.append("sheet=\(sheetText)") }
+    if isText, let skippedRows { arguments.append("skipRows=\(skippedRows)") }
     if isText { arguments += flags + (skipsBadRows ? ["rejects=\(rejects)"] : []) }
     return "\(loader)(\(arguments.joined(separator: ", ")))"
   }
@@ -172,11 +171,11 @@ struct FileImport {
   private func script(making variable: String) -> String {
     let lists = schemaColumns.map { "[\($0.texts.map(ConsoleCatalog.literal).joined(separator: ", "))] as \($0.name)" }
     let types = schema.isEmpty ? "" : "columnTypes = table(\(lists.joined(separator: ",\n    ")))\n"
-    let quoted = delimiter == "\t" ? #""\t""# : ConsoleCatalog.literal(delimiter)
+    let quoted: [String] = texts.map {
+      $0.name + "=" + ($0.value == "\t" ? #""\t""# : ConsoleCatalog.literal($0.value))
+    }
     let rejects: String = isText && skipsBadRows ? "\(variable)Rejects = \(Self.emptyRejects)\n" : ""
-    let load: String = call(
-      path: ConsoleCatalog.literal(fileName), delimiter: quoted, sheet: ConsoleCatalog.literal(sheet),
-      rejects: variable + "Rejects")
+    let load: String = call(path: ConsoleCatalog.literal(fileName), texts: quoted, rejects: variable + "Rejects")
     return "\(types)\(rejects)\(variable) = \(load)\n"
   }
 

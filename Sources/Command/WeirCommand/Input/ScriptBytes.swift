@@ -17,13 +17,13 @@ struct ScriptBytes {
   /// The bytes of a text that differs from this one only in blanks.
   ///
   /// All other characters are copied and not encoded again. So the encoding, the byte order mark, each line end, and
-  /// bytes that no encoding explains stay as they are.
+  /// invalid bytes stay as they are.
   func replacingBlanks(toMatch new: String) throws -> [UInt8] {
     guard !new.utf8.elementsEqual(text.utf8) else { return bytes }
     guard !bytes.withUnsafeBufferPointer(GzipStream.isCompressed) else {
       throw KernelError(.io, "cannot format '\(name)': it is compressed")
     }
-    let encoding = try Encoding(bytes, name: name)
+    let encoding = Encoding(bytes)
     var position = encoding.markLength
     var result = Array(bytes[..<position])
     var rest = new.unicodeScalars[...]
@@ -52,19 +52,12 @@ struct ScriptBytes {
     /// The bytes of a code unit: 2 for UTF-16, 4 for UTF-32, and otherwise 1.
     private let width: Int
     private let isBigEndian: Bool
-    private let codePage: String?
-    /// Nil for UTF, and for a code page of single bytes that the system has no table for.
-    private let converter: CharacterConverter?
     let markLength: Int
 
-    init(_ bytes: [UInt8], name: String) throws {
+    init(_ bytes: [UInt8]) {
       width = DecodedText.wideEncoding(of: bytes).map { $0 == "UTF-16" ? 2 : 4 } ?? 1
-      isBigEndian = width > 1 && (bytes[0] == 0 || bytes[0] == 0xFE)
-      let decoded = try DecodedText(bytes.withUnsafeBytes { MappedFile(copying: $0) }, path: name)
-      codePage = decoded.guessedCodePage
-      converter = codePage.flatMap { CharacterConverter(from: $0, to: "UTF-8") }
-      let hasWideMark = width > 1 && bytes.prefix(width).contains(0xFF)
-      markLength = hasWideMark ? width : bytes.starts(with: DecodedText.byteOrderMark) ? 3 : 0
+      isBigEndian = width > 1 && bytes[0] != 0xFF
+      markLength = width > 1 ? width : bytes.starts(with: DecodedText.byteOrderMark) ? 3 : 0
     }
 
     func unit(_ ascii: UInt8) -> [UInt8] {
@@ -80,12 +73,7 @@ struct ScriptBytes {
         return bytes.dropFirst(returns).starts(with: unit(10)) ? returns + width : width
       }
       if scalar.isASCII || width == 4 { return width }
-      if width == 2 { return 2 * UTF16.width(scalar) }
-      guard codePage != nil else { return ForeignBytes.bytes(of: String(scalar)).count }
-      return (1...4).first { count in
-        var utf8: [UInt8] = []
-        return bytes.prefix(count).withUnsafeBufferPointer { converter?.convert($0, into: &utf8) } == count
-      } ?? 1
+      return width == 2 ? 2 * UTF16.width(scalar) : ForeignBytes.bytes(of: String(scalar)).count
     }
   }
 }

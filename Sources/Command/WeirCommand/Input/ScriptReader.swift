@@ -4,7 +4,7 @@ import WeirTables
 /// Why a script could not be read.
 package enum ScriptReadError: Error, Equatable, CustomStringConvertible {
   case refused(HostError)
-  /// Such as an image, or a file in a code page that the system lacks.
+  /// Such as an image.
   case notText(message: String)
 
   package var description: String {

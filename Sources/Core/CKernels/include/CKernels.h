@@ -276,8 +276,8 @@ size_t weir_collect_marks(const int32_t *marks, size_t *places, size_t count, in
 /// Where `wanted` first lies in `bytes`, in time linear in both; null where it does not.
 const uint8_t *weir_find_bytes(const uint8_t *bytes, size_t count, const uint8_t *wanted, size_t wanted_count);
 
-/// Counts the occurrences of two bytes, into `counts[0]` and `counts[1]`.
-void weir_count_bytes(const uint8_t *bytes, size_t count, uint8_t first, uint8_t second, size_t *counts);
+/// Counts the occurrences of two bytes, into `counts[0]` and `counts[1]`. Returns whether all bytes are ASCII.
+int weir_count_bytes(const uint8_t *bytes, size_t count, uint8_t first, uint8_t second, size_t *counts);
 
 /// Splits the CSV records at the start of `text`, and stops before the first irregular one. A regular record ends with
 /// a line feed, has `cell_count` cells (any number if that is 0), and has quotes only where RFC 4180 allows them.

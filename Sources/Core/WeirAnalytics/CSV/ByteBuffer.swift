@@ -39,11 +39,12 @@ package struct ByteBuffer {
     text.withUTF8 { append($0) }
   }
 
-  /// Appends a field of CSV, in quotes if it contains the delimiter, a quote or a line break.
+  /// Appends a field of CSV, in quotes if it contains the delimiter, a quote or a line break, or begins with a blank.
   package mutating func appendField(_ bytes: UnsafeBufferPointer<UInt8>, delimiter: UInt8) {
-    guard bytes.contains(where: { $0 == FieldScanner.quote || $0 == 10 || $0 == 13 || $0 == delimiter }) else {
-      return append(bytes)
-    }
+    guard
+      bytes.first == 32 || bytes.first == 9
+        || bytes.contains(where: { $0 == FieldScanner.quote || $0 == 10 || $0 == 13 || $0 == delimiter })
+    else { return append(bytes) }
     appendQuoted(bytes)
   }
 

@@ -3,15 +3,15 @@ import WeirTables
 
 /// Counting and searching bytes, as many at a time as the machine compares.
 enum ByteScan {
-  /// How often two bytes occur in `[start, end)`.
+  /// How often two bytes occur in `[start, end)`, and whether all bytes there are ASCII.
   static func count(
     _ first: UInt8, _ second: UInt8, from start: UnsafePointer<UInt8>, to end: UnsafePointer<UInt8>
-  ) -> (Int, Int) {
+  ) -> (Int, Int, isASCII: Bool) {
     var counts: (Int, Int) = (0, 0)
-    withUnsafeMutableBytes(of: &counts) {
+    let isASCII: Int32 = withUnsafeMutableBytes(of: &counts) {
       weir_count_bytes(start, max(end - start, 0), first, second, $0.baseAddress?.assumingMemoryBound(to: Int.self))
     }
-    return counts
+    return (counts.0, counts.1, isASCII != 0)
   }
 
   /// Behind the first `\n` at or after `position`; `end` when there is none.

@@ -9,7 +9,7 @@ enum CellKind: UInt8 {
   /// A LONG that a DOUBLE would round.
   case preciseLong
   case floating
-  /// Six or eight digits that are a date as well as an integer.
+  /// Eight digits that are a date as well as an integer.
   case digitDate
   case date, month, minute, second, time, nanotime, dateHour, datetime, timestamp
   /// A TIMESTAMP beyond the years of NANOTIMESTAMP.
@@ -100,7 +100,7 @@ enum CellKind: UInt8 {
     while index < bytes.count, bytes[index] &- 48 <= 9 { index += 1 }
     let digits = index - firstDigit
     if digits > 1, bytes[firstDigit] == UInt8(ascii: "0") {
-      return index == bytes.count && isDigitDate(bytes) ? .digitDate : leadsWithZeros(bytes, digits)
+      return leadsWithZeros(bytes, digits)
     }
     if index == bytes.count { return digits == 0 ? nil : integer(bytes, digits) }
     return isFraction(bytes, from: index, digits) ? .floating : nil
@@ -139,11 +139,10 @@ enum CellKind: UInt8 {
     return index == bytes.count
   }
 
-  /// `yyMMdd` or `yyyyMMdd` that is a day of the calendar; a year of four digits is one of 1900 to 2100.
+  /// `yyyyMMdd` that is a day of the years 1900 to 2100.
   static func isDigitDate(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-    guard bytes.count == 6 || bytes.count == 8, bytes.allSatisfy({ $0 &- 48 <= 9 }) else { return false }
-    guard let day = LooseDate.parse(bytes) else { return false }
-    return bytes.count == 6 || day >= LooseDate.firstDayOf1900 && day < LooseDate.firstDayOf2101
+    guard bytes.count == 8, bytes.allSatisfy({ $0 &- 48 <= 9 }), let day = LooseDate.parse(bytes) else { return false }
+    return day >= LooseDate.firstDayOf1900 && day < LooseDate.firstDayOf2101
   }
 
   private static func temporal(_ bytes: UnsafeBufferPointer<UInt8>) -> CellKind? {

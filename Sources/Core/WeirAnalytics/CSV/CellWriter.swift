@@ -170,7 +170,7 @@ struct CellWriter {
     }
   }
 
-  /// Writes a text, in quotes if it contains a delimiter, a quote or a line break.
+  /// Writes a text, in quotes where `appendField` needs them.
   private func append(_ own: TextBytes, to text: inout ByteBuffer) {
     ForeignBytes.withBytes(of: own) { text.appendField($0, delimiter: delimiter) }
   }

@@ -4,7 +4,8 @@ import WeirTables
 struct ColumnSample {
   /// Of the cells in the forms that the language itself writes.
   private(set) var kind = CellKind.empty
-  private(set) var hasLeadingZero = false
+  /// Whether all cells fit `yyMMdd`. They are dates only where that type is given.
+  private(set) var hasOnlySixDigitDates: Bool = true
   /// Of numbers with thousands or fractions that are written otherwise, read with a decimal point.
   private var writtenKind = CellKind.empty
   /// Whether a cell is a number with a decimal comma only.
@@ -41,15 +42,12 @@ struct ColumnSample {
     let isString: Bool = rules.isSheet && !rules.hasGivenTypes && field.isQuoted
     let isValue: Bool = own != .text
     if isString { own = .text } else if rules.isSheet, own == .digitDate { own = .integer }
-    dates.add(isString ? UnsafeBufferPointer(start: nil, count: 0) : bytes)
+    dates.add(isString ? UnsafeBufferPointer(start: nil, count: 0) : bytes, isStrict: !rules.hasGivenTypes)
+    if hasOnlySixDigitDates { hasOnlySixDigitDates = !rules.isSheet && LooseDate.sixDigits(bytes) != nil }
     if isString {
-      textDates.add(bytes)
+      textDates.add(bytes, isStrict: false)
       evidence.firstString = evidence.firstString ?? .init(field)
       if isValue { evidence.valueAsText = evidence.valueAsText ?? .init(field) }
-    }
-    if LooseDate.beginsWithShortYear(bytes) {
-      evidence.shortYear = evidence.shortYear ?? .init(field)
-      evidence.shortYearCount += 1
     }
     if evidence.first == nil { evidence.first = .init(field) }
     if bytes.count < field.count, evidence.padded == nil, !field.isQuoted {
@@ -70,7 +68,6 @@ struct ColumnSample {
     }
     kind = kind.joined(own)
     if kind == .text, evidence.stray == nil { evidence.stray = .init(field) }
-    if own == .digitDate, bytes.first == UInt8(ascii: "0") { hasLeadingZero = true }
   }
 
   /// Adds one cell of each record. A cell in a usual form that fits the kind so far only needs to be counted.
@@ -80,7 +77,8 @@ struct ColumnSample {
     for record in 0..<batch.count {
       var field: TextField = batch.field(record, cell: cell)
       if format.cleansCells { field = format.cleaned(field) }
-      if !rules.isSheet, dates.fitsNoPattern, let own = usualKind(field, &day), own == kind || kind.joined(own) == kind
+      if !rules.isSheet, dates.fitsNoPattern, !hasOnlySixDigitDates, let own = usualKind(field, &day),
+        own == kind || kind.joined(own) == kind
       {
         evidence.valueCount &+= 1
       } else {
@@ -127,7 +125,7 @@ struct ColumnSample {
     if kind == .text, evidence.stray == nil { evidence.stray = other.evidence.first }
     spacedLengths |= other.spacedLengths
     writtenKind = writtenKind.joined(other.writtenKind)
-    hasLeadingZero = hasLeadingZero || other.hasLeadingZero
+    hasOnlySixDigitDates = hasOnlySixDigitDates && other.hasOnlySixDigitDates
     provesDecimalComma = provesDecimalComma || other.provesDecimalComma
     provesDecimalPoint = provesDecimalPoint || other.provesDecimalPoint
     dates.add(other.dates)
@@ -171,18 +169,13 @@ struct ColumnSample {
       && digits.allSatisfy { $0 &- 48 <= 9 || $0 == UInt8(ascii: ".") }
   }
 
-  /// A date with a two-digit year, unless other cells prove that the year comes last.
-  var shortYear: SampleEvidence.Example? {
-    let isYearLast: Bool = kind == .text && dates.pattern != nil
-    return isYearLast && evidence.shortYearCount < evidence.valueCount + evidence.stringCount ? nil : evidence.shortYear
-  }
-
-  private var isNumeric: Bool { (kind.isNumber || kind == .empty || kind == .digitDate) && !hasLeadingZero }
+  private var isNumeric: Bool { kind.isNumber || kind == .empty || kind == .digitDate }
 
   /// Whether a type holds all cells as they are: texts hold any, and digits that are a date are a number as well.
   func fits(_ type: ElementType) -> Bool {
     if type == .string || type == .symbol || kind == .empty && writtenKind == .empty { return true }
-    if kind == .floating, writtenKind == .empty, !hasLeadingZero, type == .double { return true }
+    if kind == .floating, writtenKind == .empty, type == .double { return true }
+    if hasOnlySixDigitDates, type == .date { return true }
     return kind == .digitDate && [.int, .long, .double].contains(type)
   }
 
@@ -205,9 +198,7 @@ struct ColumnSample {
     if marks.areMixed, evidence.ambiguous != nil { return ColumnReading(type: .symbol) }
     guard isClear || hasDecimalComma else { return ColumnReading(type: .symbol) }
     if writtenKind == .empty {
-      // Numbers beside a code with a leading zero are codes too.
-      let type = hasLeadingZero && kind != .digitDate && kind != .date ? .symbol : kind.type
-      return ColumnReading(type: type, hasDecimalComma: kind.isNumber && hasDecimalComma)
+      return ColumnReading(type: kind.type, hasDecimalComma: kind.isNumber && hasDecimalComma)
     }
     guard isNumeric, !provesDecimalComma || !provesDecimalPoint else { return ColumnReading(type: .symbol) }
     let joined = kind.joined(writtenKind)
@@ -246,7 +237,7 @@ struct ColumnReading {
   var hasDecimalComma = false
   /// How dates are written; nil for the forms of the language itself.
   var pattern: TemporalPattern?
-  /// The patterns of dates that could be read with month and day in either order.
+  /// The patterns of dates that could be read in several orders.
   var dateChoices: [String] = []
 
   var needsMoreThanType: Bool { hasDecimalComma || pattern != nil || !dateChoices.isEmpty }

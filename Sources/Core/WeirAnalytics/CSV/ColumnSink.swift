@@ -17,6 +17,8 @@ struct ColumnSink {
   private let nanosecondsPerUnit: Int64
   private let unitsPerDay: Int64
   private let isWide: Bool
+  /// Whether the sample had only dates of the form `yyMMdd`.
+  private let acceptsSixDigits: Bool
   let hasDate: Bool
   let isPlainTemporal: Bool
   /// The type comes from a sample, so every cell that loses something by it is noted.
@@ -51,6 +53,7 @@ struct ColumnSink {
     hasDate = self.column.type.hasDate
     isPlainTemporal = self.column.pattern == nil && self.column.type != .month
     isSampled = column?.sample != nil
+    acceptsSixDigits = column?.sample?.hasOnlySixDigitDates == true
     misfits = column?.sample?.blank
     symbols = ByteDictionary()
     _ = symbols.code(low: 0, high: 0, length: 0)
@@ -285,11 +288,17 @@ extension ColumnSink {
   ) throws -> Int64? {
     guard !bytes.isEmpty else { return nil }
     if let pattern {
-      return try pattern.parse(bytes).map { try TemporalConversion.convert($0, from: pattern.type, to: column.type) }
+      let value: Int64? = pattern.parse(bytes, isStrict: isSampled)
+      return try value.map { try TemporalConversion.convert($0, from: pattern.type, to: column.type) }
     }
     if let value = TemporalParser.parse(bytes, as: column.type, isExact: isSampled, zone: zone) { return value }
     if !isSampled, let time = DigitTime(bytes, for: column.type) { return try time.value(as: column.type) }
-    guard hasDate, !isSampled || column.type != .month, let day = LooseDate.parse(bytes) else { return nil }
+    if !isSampled, hasDate, let text = LooseDate.nextMidnight(bytes) {
+      return try text.withUnsafeBufferPointer { try temporal($0, nil, zone) }
+    }
+    guard hasDate, !isSampled || column.type == .date && acceptsSixDigits, let day = LooseDate.sixDigits(bytes) else {
+      return nil
+    }
     return try TemporalConversion.convert(day, from: .date, to: column.type)
   }
 

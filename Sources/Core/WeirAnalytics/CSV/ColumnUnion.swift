@@ -101,8 +101,7 @@ package struct ColumnUnion {
 
   private static func note(_ own: ColumnSample, read type: ElementType, in path: String, as forms: inout Forms) {
     guard var first = own.evidence.first?.text else { return }
-    // A two-digit year is a guess, which no other file confirms.
-    let kind: CellKind? = own.shortYear == nil ? writtenKinds.first { $0.type == type } : nil
+    let kind: CellKind? = writtenKinds.first { $0.type == type }
     forms.kind = forms.kind.joined(kind ?? .text)
     guard type.hasDate, type != .date else { return }
     let isUTC: Bool = first.hasSuffix("Z") || first.hasSuffix("UTC")

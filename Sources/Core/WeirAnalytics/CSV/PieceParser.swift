@@ -7,7 +7,12 @@ struct PieceParser {
   struct Failure {
     var record: UnsafePointer<UInt8>
     var text: String
-    var hint: String?
+    /// Whether the record has another number of cells than the first one.
+    var hasOtherWidth: Bool = false
+  }
+
+  private struct WidthError: Error {
+    let text: String
   }
 
   let piece: TextPiece
@@ -38,7 +43,7 @@ struct PieceParser {
     self.powersOfTen = powersOfTen
     scanner = FieldScanner(format, piece)
     delimiter = format.delimiter[0]
-    hasPlainCells = format.delimiter.count == 1 && !format.cleansCells
+    hasPlainCells = format.delimiter.count == 1 && !format.cleansCells && !format.isAligned
     markers = format.arrayMarkers.open == FieldScanner.quote ? nil : format.arrayMarkers
   }
 
@@ -54,7 +59,9 @@ struct PieceParser {
       format.rejectsRecords || markers != nil
       ? nil : RecordSplitter(format, cellCount: cellCount, header: header, findsCells: !used.isEmpty)
     while position < piece.end {
-      if position.pointee <= 32, let next = behindBlankLine(position) {
+      if position.pointee <= 32 || position.pointee == delimiter,
+        let next = behindBlankLine(position) ?? screen.skipEmpty(position)
+      {
         position = next
         continue
       }
@@ -97,8 +104,8 @@ struct PieceParser {
   }
 
   private func failure(_ error: any Error, at record: UnsafePointer<UInt8>) -> Failure {
-    let known = error as? KernelError
-    return Failure(record: record, text: known?.text ?? "\(error)", hint: known?.hint)
+    if let width = error as? WidthError { return Failure(record: record, text: width.text, hasOtherWidth: true) }
+    return Failure(record: record, text: (error as? KernelError)?.text ?? "\(error)")
   }
 
   /// Parses one cell of each record. A failure cuts the batch before its record.
@@ -152,9 +159,7 @@ struct PieceParser {
       }
       cell += 1
       if cell == cellCount { return try finishRecord(start, position) }
-      guard position < piece.end, scanner.isDelimiter(position) else {
-        return try pad(start, position, from: cell, row)
-      }
+      guard scanner.hasCell(after: position) else { return try pad(start, position, from: cell, row) }
       position += scanner.delimiterCount
     }
   }
@@ -178,12 +183,12 @@ struct PieceParser {
     var position = lastEnd
     var surplus = 0
     var holdsText = false
-    while position < piece.end, scanner.isDelimiter(position) {
+    while scanner.hasCell(after: position) {
       guard let field = scanner.field(at: position + scanner.delimiterCount) else {
         throw KernelError.value("a quoted cell is never closed")
       }
       surplus += 1
-      if field.count > 0 { holdsText = true }
+      if !field.trimmed.isEmpty { holdsText = true }
       position = field.end
     }
     if holdsText { throw countError(cellCount + surplus, start) }
@@ -191,13 +196,10 @@ struct PieceParser {
     return position + 1
   }
 
-  private func countError(_ count: Int, _ record: UnsafePointer<UInt8>) -> KernelError {
-    let hint = cellCount == 1 ? "; in `loadText`, `skipRows` skips title lines, and `delimiter` sets the separator" : ""
+  private func countError(_ count: Int, _ record: UnsafePointer<UInt8>) -> WidthError {
     let end = min(ByteScan.nextLine(record, piece.end) - 1, record + PieceParser.shownBytesMax)
     let line = ForeignBytes.text(Array(UnsafeBufferPointer(start: record, count: end - record).filter { $0 != 13 }))
-    return .value("\(count) cell\(count == 1 ? "" : "s") where the first record has \(cellCount): '\(line)'\(hint)")
-      .hinting(
-        "`loadText` skips such rows with `rejects`" + (count < cellCount ? ", or pads them with `nullPadding=true`" : ""))
+    return WidthError(text: "\(count) cell\(count == 1 ? "" : "s") where the first record has \(cellCount): '\(line)'")
   }
 
   /// Of a record in an error.

@@ -11,7 +11,7 @@ struct QuotedRecords {
   init(_ format: TextFormat, end: UnsafePointer<UInt8>) {
     // The scanner compares delimiters eight bytes at a time.
     self.end = end - TextFormat.delimiterBytesMax
-    scanner = FieldScanner(format.delimiter, limit: self.end, trimsCells: format.trimsCells)
+    scanner = FieldScanner(format, limit: self.end)
     splitter = RecordSplitter(format, cellCount: 0)
   }
 

@@ -1,7 +1,7 @@
 import WeirHost
 import WeirTables
 
-/// Keeps the irregular records of one piece of a file: those that are padded, and those that are rejected.
+/// Keeps the irregular records of one piece of a file: those that are empty, padded or rejected.
 ///
 /// A record is checked before any of its cells is stored, so a rejected one leaves no trace in the columns.
 final class RecordScreen {
@@ -16,6 +16,8 @@ final class RecordScreen {
   private(set) var rejections: [Rejection] = []
   private(set) var shortCount: Int = 0
   private(set) var firstShort: UnsafePointer<UInt8>?
+  private(set) var emptyCount: Int = 0
+  private(set) var firstEmpty: UnsafePointer<UInt8>?
 
   private let format: TextFormat
   private let scanner: FieldScanner
@@ -46,6 +48,16 @@ final class RecordScreen {
     shortCount += 1
   }
 
+  /// Counts a record of only delimiters.
+  /// - Returns: the start of the next record if this one is skipped, else nil.
+  @inline(never)
+  func skipEmpty(_ record: UnsafePointer<UInt8>) -> UnsafePointer<UInt8>? {
+    guard !format.keepsEmptyRecords, let next = scanner.end(ofEmptyRecordAt: record) else { return nil }
+    firstEmpty = firstEmpty ?? record
+    emptyCount += 1
+    return next
+  }
+
   /// Checks the record at `start`.
   /// - Returns: the start of the next record if this one is rejected, else nil.
   @inline(never)
@@ -71,7 +83,7 @@ final class RecordScreen {
   }
 
   private func fault() throws -> (column: String, reason: String)? {
-    if fields.count < cellCount ? !format.padsShortRecords : fields[cellCount...].contains(where: { $0.count > 0 }) {
+    if fields.count < cellCount ? !format.padsShortRecords : fields.usedCount > cellCount {
       return ("", "\(TextFaults.counted(fields.count, "cell", "cells")) instead of \(cellCount)")
     }
     for index in 0..<min(fields.count, cellCount) {

@@ -5,8 +5,8 @@ import WeirTables
 ///
 ///     if let batch = splitter.next(from: position, to: end) { use(batch.field(0, cell: 2)); position = batch.end }
 ///
-/// It stops before a record that is blank, repeats the header, has another number of cells or has a stray quote.
-/// `FieldScanner` reads those, and finds the same cells in all others.
+/// It stops before a record that is blank or empty, repeats the header, has another number of cells or has a stray
+/// quote. `FieldScanner` reads those, and finds the same cells in all others.
 final class RecordSplitter {
   /// Consecutive records. A batch is valid until the next call of its splitter.
   struct Batch {
@@ -60,6 +60,7 @@ final class RecordSplitter {
       return nil
     }
     delimiter = format.delimiter[0]
+    let cellCount: Int = cellCount > 0 ? cellCount + format.emptyLastCells : 0
     self.cellCount = cellCount
     self.header = header
     self.findsCells = findsCells
@@ -109,11 +110,18 @@ final class RecordSplitter {
     let header: HeaderRecord? = header
     while batch.count < found {
       let record: UnsafePointer<UInt8> = batch.end
-      let isBlank: Bool = record.pointee == 10 || record.pointee == 13 && record[1] == 10
+      let isBlank: Bool = (record.pointee <= 32 || record.pointee == delimiter) && hasNoText(record)
       guard !isBlank, header?.end(ofCopyAt: record, limit: end) == nil else { break }
       batch.count &+= 1
     }
     batchSize = 2 * batch.count + 8
     return batch
+  }
+
+  @inline(never)
+  private func hasNoText(_ record: UnsafePointer<UInt8>) -> Bool {
+    var position: UnsafePointer<UInt8> = record
+    while position.pointee != 10, position.pointee <= 32 || position.pointee == delimiter { position += 1 }
+    return position.pointee == 10
   }
 }

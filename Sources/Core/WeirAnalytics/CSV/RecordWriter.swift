@@ -68,8 +68,8 @@ package struct RecordWriter {
             if index > 0 { for byte in delimiter { text.append(byte: byte) } }
             writers[index].append(row, to: &text)
           }
-          // An empty line would be no record.
-          if text.count == start { text.append("\"\"") }
+          // A line of only delimiters would be no record.
+          if text.count - start == (writers.count - 1) * delimiter.count { text.append("\"\"") }
           text.append(byte: 10)
         }
       }

@@ -35,9 +35,6 @@ struct SampleEvidence {
   var shifted: Example?
   /// The first cell without quotes that has spaces before or after its text.
   var padded: Example?
-  /// The first cell that begins with a date of the form `yy/MM/dd`, and the number of such cells.
-  var shortYear: Example?
-  var shortYearCount: Int = 0
   /// The number of cells that are numbers, dates or booleans.
   var valueCount = 0
   var stringCount = 0
@@ -54,7 +51,6 @@ struct SampleEvidence {
     locate(&ambiguous)
     locate(&shifted)
     locate(&padded)
-    locate(&shortYear)
   }
 
   /// Merges the evidence of another sample of the same column.
@@ -66,8 +62,6 @@ struct SampleEvidence {
     ambiguous = ambiguous ?? other.ambiguous
     shifted = shifted ?? other.shifted
     padded = padded ?? other.padded
-    shortYear = shortYear ?? other.shortYear
-    shortYearCount += other.shortYearCount
     valueCount += other.valueCount
     stringCount += other.stringCount
   }

@@ -16,7 +16,9 @@ struct TextEnds {
   init(_ file: any OpenFile, path: String, isCompressed: Bool) throws {
     self.path = path
     let size = try file.size()
-    let first = try TextEnds.read(file, 0..<min(size, TextEnds.endBytes))
+    var first = try TextEnds.read(file, 0..<min(size, TextEnds.endBytes))
+    // A wide table has a long header.
+    if !first.contains(10) { first = try TextEnds.read(file, 0..<min(size, 64 * TextEnds.endBytes)) }
     guard first.withUnsafeBufferPointer(GzipStream.isCompressed) == isCompressed else {
       let reason = isCompressed ? "it is no gzip file" : "it is a gzip file, but its name does not end in .gz"
       throw KernelError(.io, "cannot append to '\(path)': \(reason)")
@@ -31,35 +33,39 @@ struct TextEnds {
     if let name = DecodedText.wideEncoding(of: head) { throw encodingError(name) }
   }
 
-  /// The cells of the first record; none if it is longer than the head.
+  /// The cells of the first record below any titles; none if it is longer than the head.
   func firstRecord(_ format: TextFormat) -> [String] {
-    guard let end = head.firstIndex(of: 10) ?? (head.count < Self.endBytes ? head.count : nil) else { return [] }
+    guard let end = head.count < Self.endBytes ? head.count : head.lastIndex(of: 10) else { return [] }
     let start: Int = head.starts(with: DecodedText.byteOrderMark) ? DecodedText.byteOrderMark.count : 0
     let copy = head[start..<end].withUnsafeBufferPointer(TextPieces.padded)
     defer { copy.deallocate() }
-    guard let base = copy.baseAddress else { return [] }
-    return FieldScanner(format.delimiter, limit: base + end - start + 1).record(at: base)?.fields.map(\.text) ?? []
+    guard let base = copy.baseAddress, case let count = copy.count - TextPieces.marginBytes,
+      head[start..<end].contains(where: { $0 > 32 })
+    else { return [] }
+    let opening = TextOpening(UnsafeBufferPointer(start: base, count: count), format)
+    let scanner = FieldScanner(opening.format, limit: base + count)
+    return scanner.record(at: base + opening.skippedBytes)?.fields.map(\.text) ?? []
   }
 
   var lacksLineEnd: Bool { tail.last ?? 10 != 10 && tail != DecodedText.byteOrderMark }
 
   /// Accepts ASCII, which all code pages share, and bytes that a script has converted to a code page itself.
-  /// - Throws: `.io` for other UTF-8, when the file has a code page.
+  /// - Throws: `.io` for other UTF-8, when the file is not UTF-8.
   func requireSameEncoding(_ chunk: UnsafeRawBufferPointer) throws {
     guard chunk.contains(where: { $0 >= 0x80 }), !head.starts(with: DecodedText.byteOrderMark) else { return }
     // Each end is cut at an ASCII character, so that no character is cut.
     let headEnd = head.count < TextEnds.endBytes ? head.count : head.lastIndex { $0 < 0x80 } ?? 0
     let sample = Array(head[..<headEnd]) + tail.drop { $0 >= 0x80 }
-    guard let codePage = sample.withUnsafeBufferPointer(CodePageText.guess),
-      String(validating: chunk, as: UTF8.self) != nil
-    else { return }
-    throw encodingError(codePage)
+    guard String(validating: sample, as: UTF8.self) == nil, String(validating: chunk, as: UTF8.self) != nil else {
+      return
+    }
+    throw encodingError("in another encoding")
   }
 
   private func encodingError(_ encoding: String) -> KernelError {
     KernelError(
-      .io, "cannot append UTF-8 to '\(path)', which seems to be \(encoding)",
-      hint: "convert the file first: `saveText(loadText(path), path)`")
+      .io, "cannot append UTF-8 to '\(path)', which is \(encoding)",
+      hint: "convert the file first: `saveText(loadText(path, encoding=NAME), path)`")
   }
 
   private static func read(_ file: any OpenFile, _ range: Range<Int>) throws -> [UInt8] {

@@ -6,6 +6,8 @@ package struct TextWarning: Sendable {
   package var kind: Warning = .fileFormat
   package let text: String
   package let hint: String
+  /// Whether it is an error, because the result would be wrong.
+  package var isRefused: Bool = false
 }
 
 /// The cells and records of text files that were not loaded as they are written. It adds up the parts of a load.
@@ -23,21 +25,9 @@ package final class TextFaults {
   private var shortCount: Int = 0
   /// The location of the first record that was padded without a request.
   private(set) var firstShort: String?
-  /// The error for the first temporal column in which no cell could be read.
-  var unreadTimes: KernelError?
-
-  /// Rejects a temporal column in which no cell could be read, for callers that store or send the rows.
-  package func requireTimes() throws {
-    if let unreadTimes { throw unreadTimes }
-  }
-
-  /// The warnings about padded records and about a column without a readable time.
-  package var warnings: [TextWarning] {
-    let unread: TextWarning? = unreadTimes.map {
-      TextWarning(text: "a whole column is null: \($0.text)", hint: "load the file again with that schema")
-    }
-    return [padding, unread].compactMap { $0 }
-  }
+  private var emptyCount: Int = 0
+  private var firstEmpty: String?
+  private var rowCount: Int = 0
 
   /// The warning about records that were padded without a request.
   package var padding: TextWarning? {
@@ -45,8 +35,21 @@ package final class TextFaults {
       TextWarning(
         text: "\(Self.counted(shortCount, "row has", "rows have")) too few cells, and the missing ones are null "
           + "(first: \($0))",
-        hint: "pass `nullPadding=true` to accept such rows, or `rejects` to skip them")
+        hint: "pass `nullPadding=true` to accept such rows" + rejectsAdvice(for: shortCount))
     }
+  }
+
+  /// The notice about skipped records of only delimiters.
+  package var notices: [String] { firstEmpty.map { [Self.emptyNotice(count: emptyCount, first: $0)] } ?? [] }
+
+  static func emptyNotice(count: Int, first location: String) -> String {
+    "\(counted(count, "row of only delimiters is", "rows of only delimiters are")) skipped (first: \(location)); "
+      + "`keepEmptyRows=true` of `loadText` reads them as nulls"
+  }
+
+  /// Advises `rejects` unless that would skip most rows.
+  private func rejectsAdvice(for count: Int) -> String {
+    2 * count <= rowCount ? ", or skip such rows with `rejects`" : ""
   }
 
   package static func counted(_ count: Int, _ one: String, _ many: String) -> String {
@@ -56,9 +59,12 @@ package final class TextFaults {
   /// - Throws: `.value` if the only short record is the last one and lacks its line break: the file may be cut off.
   @inline(never)
   func add(_ assembly: TextAssembly, _ columns: [TextColumn], of loader: TextLoader) throws {
+    rowCount += assembly.rowCount
     for column in columns { addLosses(assembly, column, of: loader) }
     for (piece, screen) in assembly.screens.enumerated() {
       try addRejects(screen, piece, of: loader)
+      emptyCount += screen.emptyCount
+      firstEmpty = firstEmpty ?? screen.firstEmpty.map { "'\(loader.path)', line \(loader.line(of: $0, piece))" }
       guard loader.format.nullPadding == nil, let record = screen.firstShort else { continue }
       shortCount += screen.shortCount
       guard firstShort == nil else { continue }
@@ -79,12 +85,12 @@ package final class TextFaults {
       guard let piece = all.firstIndex(where: { $0.first(kind) != nil }), let cell = all[piece].first(kind) else {
         continue
       }
+      let count: Int = all.reduce(0) { $0 + $1.counts[kind.rawValue] }
       losses.append(
         kind.loss(
-          count: all.reduce(0) { $0 + $1.counts[kind.rawValue] },
-          column: column.name.isEmpty ? loader.names[column.index] : column.name, type: column.type,
+          count: count, column: column.name.isEmpty ? loader.names[column.index] : column.name, type: column.type,
           example: "\(Loss.quoted(cell.text)) in '\(loader.path)', line \(loader.line(of: cell.start, piece))",
-          remedy: ", or skip such rows with `rejects`"))
+          remedy: rejectsAdvice(for: count)))
     }
   }
 

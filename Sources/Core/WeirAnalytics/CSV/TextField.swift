@@ -48,6 +48,11 @@ struct TextField {
   }
 }
 
+extension [TextField] {
+  /// The number of cells up to the last one that is not blank.
+  var usedCount: Int { (lastIndex { !$0.trimmed.isEmpty } ?? -1) + 1 }
+}
+
 /// Finds the ends of cells, whatever is in them. The parsers of the usual types find their own and come here with the
 /// rest.
 ///
@@ -63,22 +68,50 @@ struct FieldScanner {
   let limit: UnsafePointer<UInt8>
   /// The text goes on behind `limit`, where a record begins: a quote without an end before it is a stray one.
   private let isFollowed: Bool
-  /// Whether blanks may stand before an opening quote.
-  private let trimsCells: Bool
+  /// Whether the blanks before a cell are skipped, so that they may stand before an opening quote.
+  private let skipsBlanks: Bool
+  /// See `TextFormat.isAligned`. A cell ends at the last blank before the next one, or at the line break.
+  private let isAligned: Bool
 
   init(_ format: TextFormat, _ piece: TextPiece) {
-    self.init(format.delimiter, limit: piece.end, isFollowed: piece.isFollowed, trimsCells: format.trimsCells)
+    self.init(format, limit: piece.end, isFollowed: piece.isFollowed)
   }
 
-  init(_ delimiter: [UInt8], limit: UnsafePointer<UInt8>, isFollowed: Bool = false, trimsCells: Bool = false) {
+  init(_ format: TextFormat, limit: UnsafePointer<UInt8>, isFollowed: Bool = false) {
     self.isFollowed = isFollowed
-    self.trimsCells = trimsCells
+    skipsBlanks = format.skipsLeadingBlanks || format.isAligned
+    isAligned = format.isAligned
     var word: UInt64 = 0
-    for (index, byte) in delimiter.enumerated() { word |= UInt64(byte) << UInt64(index * 8) }
+    for (index, byte) in format.delimiter.enumerated() { word |= UInt64(byte) << UInt64(index * 8) }
     delimiterWord = word
-    delimiterCount = delimiter.count
+    delimiterCount = format.delimiter.count
     delimiterMask = delimiterCount == 8 ? .max : 1 << UInt64(delimiterCount * 8) - 1
     self.limit = limit
+  }
+
+  /// Whether another cell follows the one that ends at this position.
+  @inline(__always)
+  func hasCell(after end: UnsafePointer<UInt8>) -> Bool {
+    end < limit && (isDelimiter(end) || isAligned && end.pointee == 9)
+  }
+
+  /// The first position from `start` on that has no blank, or has a delimiter of one cell.
+  @inline(__always)
+  func skippingBlanks(from start: UnsafePointer<UInt8>) -> UnsafePointer<UInt8> {
+    var position: UnsafePointer<UInt8> = start
+    while position < limit, position.pointee == 32 || position.pointee == 9, isAligned || !isDelimiter(position) {
+      position += 1
+    }
+    return position
+  }
+
+  /// The start of the next record, if this one has delimiters and otherwise only blanks.
+  func end(ofEmptyRecordAt start: UnsafePointer<UInt8>) -> UnsafePointer<UInt8>? {
+    var position: UnsafePointer<UInt8> = skippingBlanks(from: start)
+    guard hasCell(after: position) else { return nil }
+    while hasCell(after: position) { position = skippingBlanks(from: position + delimiterCount) }
+    if position.pointee == 13 { position += 1 }
+    return position < limit && position.pointee == 10 ? position + 1 : nil
   }
 
   @inline(__always)
@@ -100,14 +133,15 @@ struct FieldScanner {
   /// The cell that begins at `start`; nil when its quote is never closed.
   /// - Precondition: the text ends with `\n`.
   func field(at start: UnsafePointer<UInt8>, markers: (open: UInt8, close: UInt8)? = nil) -> TextField? {
-    var start = start
-    while trimsCells, start < limit, start.pointee == 32 || start.pointee == 9, !isDelimiter(start) { start += 1 }
+    let start: UnsafePointer<UInt8> = skipsBlanks ? skippingBlanks(from: start) : start
     if start.pointee == FieldScanner.quote { return quotedField(at: start) }
     if let markers, start.pointee == markers.open { return markedField(at: start, close: markers.close) }
     return plainField(from: start, at: start)
   }
 
-  private func plainField(from start: UnsafePointer<UInt8>, at position: UnsafePointer<UInt8>) -> TextField {
+  /// The cell without quotes that begins at `start`, and has no delimiter before `position`.
+  func plainField(from start: UnsafePointer<UInt8>, at position: UnsafePointer<UInt8>) -> TextField {
+    if isAligned { return alignedField(from: start, at: position) }
     var end = position
     while end < limit, end.pointee != 10, !isDelimiter(end) {
       end = min(end + 1 + firstStop(in: UnsafeRawPointer(end + 1).loadUnaligned(as: UInt64.self)), limit)
@@ -115,6 +149,18 @@ struct FieldScanner {
     let endsLine = end < limit && end.pointee == 10
     let count = end - start
     return TextField(start: start, count: endsLine && count > 0 && end[-1] == 13 ? count - 1 : count, end: end)
+  }
+
+  @inline(never)
+  private func alignedField(from start: UnsafePointer<UInt8>, at position: UnsafePointer<UInt8>) -> TextField {
+    func endsLine(_ at: UnsafePointer<UInt8>) -> Bool { at.pointee == 10 || at.pointee == 13 && at[1] == 10 }
+    var end: UnsafePointer<UInt8> = position
+    while end < limit, end.pointee != 32, end.pointee != 9, !endsLine(end) { end += 1 }
+    let next: UnsafePointer<UInt8> = skippingBlanks(from: end)
+    guard next < limit, !endsLine(next) else {
+      return TextField(start: start, count: end - start, end: min(next.pointee == 13 ? next + 1 : next, limit))
+    }
+    return TextField(start: start, count: end - start, end: next - 1)
   }
 
   private func quotedField(at start: UnsafePointer<UInt8>) -> TextField? {

@@ -5,8 +5,8 @@ import WeirTables
 /// Text files that make one table, and are read part by part. No file stays open or in memory.
 ///
 /// ```swift
-/// let files = try TextFileSet(["a.csv", "b.csv"], TextFormat(), on: host, skipsBlankFiles: true) { _ in true }
-/// let prices = try files.read([1], of: files.parts[0], warn: show).columns[0]
+/// let files = try TextFileSet(["a.csv", "b.csv"], TextFormat(), on: host, skipsBlankFiles: true)
+/// let prices = try files.read([1], of: files.parts[0], report: show).columns[0]
 /// ```
 package struct TextFileSet: Sendable {
   package struct Part: Sendable {
@@ -61,17 +61,15 @@ package struct TextFileSet: Sendable {
     for path in paths {
       try Interruption.check()
       do {
-        let input: TextInput = try TextInput(host.disk.map(path), path: path)
+        let input: TextInput = try TextInput(host.disk.map(path), path: path, format: format)
         if skipsBlankFiles, input.isBlank { continue }
         let loader: TextLoader = try loader(of: input, isReadInParts: true)
         let status: FileStatus? = try host.disk.status(of: path)
         let version = ByteKey("\(status?.size ?? 0) \(status?.modified ?? 0) \(try host.disk.canonical(path))")
         let layout: ColumnUnion.Layout = try union.add(loader)
         if paths.count > 1 { union.locateExamples(in: loader) }
-        if first != nil, notices.count < TextLoader.noticesMax {
-          notices += loader.input.notices()
-          if let notice = loader.emptyRecordsNotice { notices.append(notice) }
-        }
+        if first != nil, notices.count < TextLoader.noticesMax { notices += loader.openingNotices }
+        if first != nil, warnings.count < TextLoader.noticesMax { warnings += loader.layoutWarnings }
         first = first ?? loader
         versions.append(version)
         let ranges: [TextPart?] = loader.input.isCopy ? [nil] : loader.parts(of: Self.partBytes)
@@ -98,7 +96,7 @@ package struct TextFileSet: Sendable {
       }
     }
     notices = TextLoader.notices([first], columns) + notices
-    warnings = TextLoader.warnings([first], columns) + union.zoneWarnings
+    warnings = TextLoader.warnings([first], columns) + warnings + union.zoneWarnings
   }
 
   private func loader(of input: TextInput, isReadInParts: Bool = false) throws -> TextLoader {
@@ -110,7 +108,7 @@ package struct TextFileSet: Sendable {
 
   /// A whole file is opened anew if it has changed. Otherwise its encoding, delimiter and header are known.
   private func loader(of records: Records, path: String) throws -> TextLoader {
-    func reopened() throws -> TextLoader { try loader(of: TextInput(host.disk.map(path), path: path)) }
+    func reopened() throws -> TextLoader { try loader(of: TextInput(host.disk.map(path), path: path, format: format)) }
     guard let range = records.range else { return try reopened() }
     if records.isWholeFile, case let status = try host.disk.status(of: path),
       status?.size != range.end || status?.modified != records.status?.modified
@@ -121,10 +119,10 @@ package struct TextFileSet: Sendable {
   }
 
   /// Some columns of a part. Without any, the rows are only counted.
-  /// - Parameter warn: is called if the part has short records, which are padded.
+  /// - Parameter report: gets the notices about empty records, and the warning about short ones, which are padded.
   /// - Throws: an error with the cause `changedInput` for a cell that needs a wider type, which a new set then has.
   package func read(
-    _ indices: [Int], of part: Part, warn: (TextWarning) throws -> Void
+    _ indices: [Int], of part: Part, report: ([String], TextWarning?) throws -> Void
   ) throws -> (rowCount: Int, columns: [Vector]) {
     let records = try part.records.get()
     if indices.isEmpty, let rowCount = records.rowCount { return (rowCount, []) }
@@ -148,10 +146,12 @@ package struct TextFileSet: Sendable {
     try loader.requireAllBytes()
     let faults = TextFaults()
     try faults.add(assembly, [], of: loader)
-    if let location = faults.firstShort {
-      let text: String = "\(location): rows such as this one have too few cells, and the missing ones are null"
-      try warn(TextWarning(text: text, hint: "`loadText` has `nullPadding` and `rejects`"))
+    let padding: TextWarning? = faults.firstShort.map {
+      TextWarning(
+        text: "\($0): rows such as this one have too few cells, and the missing ones are null",
+        hint: "`loadText` accepts them with `nullPadding=true`")
     }
+    try report(faults.notices, padding)
     return (assembly.rowCount, vectors)
   }
 

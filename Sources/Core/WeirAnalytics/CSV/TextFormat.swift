@@ -7,8 +7,18 @@ package struct TextFormat: Sendable {
   package internal(set) var delimiter: [UInt8]
   /// Whether the user gave the delimiter. If not, `TextOpening` guesses it.
   var isDelimiterGiven: Bool
-  /// The number of lines to skip at the beginning.
-  package var skippedLines = 0
+  /// Whether a run of spaces and tabs is one delimiter. `delimiter` is then a space.
+  var isAligned: Bool = false
+  /// The number of lines to skip at the beginning; nil lets `TextOpening` find the titles.
+  package var skippedLines: Int?
+  /// A name that `iconv` knows; nil for UTF-8.
+  package var encoding: String?
+  /// Whether bytes that are invalid in the encoding are an error. Otherwise they are kept, with a note.
+  package var refusesInvalidBytes: Bool = false
+  /// Whether a line of only delimiters is a row of nulls. Otherwise it is skipped.
+  package var keepsEmptyRecords: Bool = false
+  /// The number of cells at the end of the header that are empty in all records, and so are no columns.
+  var emptyLastCells: Int = 0
   /// Whether the first record holds names; nil leaves it to the text, see `TextLoader`.
   package var hasHeader: Bool?
   /// Timestamps with an offset become the wall clock of this zone; nil for UTC, with a notice.
@@ -22,9 +32,14 @@ package struct TextFormat: Sendable {
   var padsShortRecords: Bool { nullPadding ?? !rejectsRecords }
   /// The cells that are null in a column of any type, without the blanks around them.
   package var nullMarks: [[UInt8]] = []
-  /// Whether strings lose the blanks around them, as other values always do.
-  package var trimsCells: Bool = false
-  var cleansCells: Bool { trimsCells || !nullMarks.isEmpty }
+  /// Whether strings lose the blanks around them, as other values always do. Nil leaves the leading blanks to
+  /// `TextOpening`.
+  package var trimsCells: Bool? {
+    didSet { skipsLeadingBlanks = trimsCells == true }
+  }
+  /// Whether the blanks after a delimiter belong to no cell.
+  var skipsLeadingBlanks: Bool = false
+  var cleansCells: Bool { skipsLeadingBlanks || !nullMarks.isEmpty }
   /// The sheet of a workbook; nil for the first visible one.
   package var sheet: SheetChoice?
   /// Whether the text is a `SheetText`, whose quotes tell strings from values.
@@ -39,7 +54,8 @@ package struct TextFormat: Sendable {
   /// - Throws: `.value` for a delimiter that is empty, too long, or a byte that has another meaning.
   package init(delimiter: String? = nil) throws {
     isDelimiterGiven = delimiter != nil
-    self.delimiter = Array((delimiter ?? ",").utf8)
+    isAligned = delimiter == #"\s+"#
+    self.delimiter = isAligned ? [32] : Array((delimiter ?? ",").utf8)
     guard !self.delimiter.isEmpty, self.delimiter.count <= TextFormat.delimiterBytesMax else {
       throw KernelError.value("a delimiter has 1 to \(TextFormat.delimiterBytesMax) bytes, got \(self.delimiter.count)")
     }
@@ -51,14 +67,15 @@ package struct TextFormat: Sendable {
   /// A delimiter is compared as one word.
   static let delimiterBytesMax = 8
 
-  /// Applies `nullMarks` and `trimsCells`. A null is an empty cell.
+  /// Applies `nullMarks`, `trimsCells` and `skipsLeadingBlanks`. A null is an empty cell.
   @inline(never)
   func cleaned(_ field: TextField) -> TextField {
     let bytes: UnsafeBufferPointer<UInt8> = field.trimmed
     guard let start = bytes.baseAddress else { return field }
     if nullMarks.contains(where: { matches(bytes, $0) }) { return TextField(start: start, count: 0, end: field.end) }
-    guard trimsCells else { return field }
-    return TextField(start: start, count: bytes.count, hasDoubledQuotes: field.hasDoubledQuotes, end: field.end)
+    guard trimsCells == true || skipsLeadingBlanks && !field.isQuoted else { return field }
+    let count: Int = trimsCells == true ? bytes.count : field.count - (start - field.start)
+    return TextField(start: start, count: count, hasDoubledQuotes: field.hasDoubledQuotes, end: field.end)
   }
 
   /// A mark that is a number also matches with zeros as a fraction: `-200` matches `-200.0`.
@@ -103,8 +120,6 @@ package struct TextColumn: Sendable {
   private(set) var hasMixedMarks: Bool = false
   /// `pattern` and `hasDecimalComma` are those of the whole text.
   var isFormKnown = false
-  /// A date whose two-digit year was guessed to be its first or its last part.
-  var shortYear: SampleEvidence.Example?
   /// The index of its cells in a record; -1 in a file that lacks the column, where all its values are null.
   package var index: Int
   var isAbsent: Bool { index < 0 }
@@ -139,7 +154,6 @@ package struct TextColumn: Sendable {
   mutating func mixMarks(as type: ElementType) {
     self.type = type
     hasMixedMarks = true
-    shortYear = nil
   }
 
   /// Adds cells to the sample.
@@ -169,7 +183,6 @@ package struct TextColumn: Sendable {
     let reading = sample.reading(marks)
     isPreferred = false
     hasMixedMarks = false
-    shortYear = sample.shortYear
     (type, pattern, hasDecimalComma) = (reading.type, reading.pattern, reading.hasDecimalComma)
   }
 }

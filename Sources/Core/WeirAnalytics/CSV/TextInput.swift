@@ -11,37 +11,55 @@ package struct TextInput: Sendable {
   /// The sheet that the text was made of; nil for a text file.
   let sheet: SheetText?
 
+  /// The name whose ending tells the format: the path, or the name of the file in a zip archive.
+  private let name: String
+
   /// The number of bytes from which the kind of the file is guessed.
   private static let probeBytes = 64 << 10
 
-  /// - Parameters:
-  ///   - encoding: see `DecodedText`.
-  ///   - format: chooses the sheet and the rows of a workbook.
+  /// - Parameter format: gives the encoding, and chooses the sheet and the rows of a workbook.
   /// - Throws: `.io` when the file is no text.
-  package init(_ original: MappedFile, path: String, encoding: String? = nil, format: TextFormat? = nil) throws {
+  package init(_ original: MappedFile, path: String, format: TextFormat? = nil) throws {
     original.watch()
-    if let advice = TextInput.advice(original.bytes.bindMemory(to: UInt8.self), path) {
+    let archive: ZipArchive? = ZipArchive.begins(original.bytes) ? try ZipArchive(original, path: path) : nil
+    let packed: (name: String, file: MappedFile)? = archive?.isDocument == false ? try archive?.onlyDataFile() : nil
+    let file: MappedFile = packed?.file ?? original
+    if let advice = TextInput.advice(file.bytes.bindMemory(to: UInt8.self), packed?.name ?? path) {
       throw KernelError(.io, "'\(path)' is no text file: \(advice)")
     }
     self.path = path
-    sheet = ZipArchive.begins(original.bytes) ? try SheetText(original, path: path, format ?? TextFormat()) : nil
+    name = packed?.name ?? path
+    sheet = ZipArchive.begins(file.bytes) ? try SheetText(file, path: path, format ?? TextFormat()) : nil
     if sheet == nil, format?.sheet != nil { throw KernelError.value("'\(path)' is not a workbook, so it has no `sheet`") }
-    text = try DecodedText(sheet?.file ?? original, path: path, encoding: sheet == nil ? encoding : "UTF-8")
+    text = try DecodedText(sheet?.file ?? file, path: path, encoding: sheet == nil ? format?.encoding : nil)
     isCopy = text.file !== original
     guard let start = text.bytes.baseAddress, memchr(start, 0, probe.count) != nil, let nul = probe.firstIndex(of: 0)
     else { return }
     if original.hasLostBytes { throw DecodedText.shorterError(path) }
     throw KernelError(
       .io, "'\(path)' is no text file: line \(probe[..<nul].count { $0 == 10 } + 1) has a NUL character (byte 0x00)",
-      hint: "if it is a text, remove these bytes with `tr -d '\\000'`")
+      hint: "if it is UTF-16, pass `encoding=\"UTF-16\(nul % 2 == 0 ? "BE" : "LE")\"` to `loadText`; if it is another "
+        + "text, remove these bytes with `tr -d '\\000'`")
   }
 
   private var probe: Slice<TextBytes> { text.bytes.prefix(TextInput.probeBytes) }
 
-  /// Names a guessed code page, or the guesses about a workbook.
-  /// - Parameter advice: how to correct a wrong guess.
-  package func notices(advice: String = "if that is wrong, give `loadText` the `encoding`") -> [String] {
-    text.guessedCodePage.map { ["'\(path)' is not UTF-8 and is read as \($0); \(advice)"] } ?? sheet?.notices ?? []
+  /// Checks all bytes of the text; see `invalidBytes(inLine:)`.
+  package func checkEncoding(_ format: TextFormat) throws -> TextWarning? {
+    guard let start = text.bytes.baseAddress else { return nil }
+    return try TextPieces.invalidLine(from: start, to: start + text.bytes.count)
+      .map { try invalidBytes(inLine: $0 + 1, format) }
+  }
+
+  /// The note about bytes that are invalid in the encoding.
+  /// - Throws: that note as an error, if the format refuses such bytes.
+  func invalidBytes(inLine line: Int, _ format: TextFormat) throws -> TextWarning {
+    let fault: String = "'\(path)', line \(line): the text is not valid \(text.encoding)"
+    let remedy: String =
+      "name the file's encoding, as in `loadText(…, encoding=\"gbk\")` or `\"windows-1252\"`, or in the setting "
+      + "`defaultEncoding`"
+    if format.refusesInvalidBytes { throw KernelError(refusing: .invalidBytes, fault, spelling: remedy) }
+    return TextWarning(kind: .invalidBytes, text: fault + ", and its bytes are kept unchanged", hint: remedy)
   }
 
   /// Whether the text has neither columns nor rows. For an empty frame, pandas and Polars write a line break, or `""`.
@@ -89,7 +107,7 @@ package struct TextInput: Sendable {
 
   /// Whether the name of the file has this extension, alone or before `.gz`.
   package func hasEnding(_ ending: String) -> Bool {
-    let name = path.lowercased()
+    let name = name.lowercased()
     return name.hasSuffix(".\(ending)") || name.hasSuffix(".\(ending).gz")
   }
 

@@ -6,7 +6,8 @@ extension TextLoader {
       let scanner = FieldScanner(format, piece)
       var position = piece.start
       while position < piece.end, let (fields, next) = scanner.record(at: position) {
-        if fields.count > 1 || !fields[0].trimmed.isEmpty { remaining -= 1 }
+        let isSkipped: Bool = fields.count == 1 || !format.keepsEmptyRecords
+        if fields.usedCount > 0 || fields.contains(where: \.isQuoted) || !isSkipped { remaining -= 1 }
         if remaining < 0 { return line(of: position, index) }
         position = next
       }

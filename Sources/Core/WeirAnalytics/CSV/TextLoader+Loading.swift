@@ -9,14 +9,13 @@ extension TextLoader {
   ///   for dates that can be read in two ways; `.io` when the file becomes shorter meanwhile.
   package func load(_ columns: [TextColumn]) throws -> (names: [String], columns: [Vector]) {
     let loaded = try TextLoader.load([self], [columns])
-    try loaded.faults.requireTimes()
     return (loaded.names, loaded.columns)
   }
 
   /// The records of several files, one behind the other.
   /// - Parameter columns: of each file; all have the same types.
   /// - Returns: `described` are the columns with their final types, for `notices`.
-  /// - Throws: as the method above, except that `faults` has the error for a column without a readable time.
+  /// - Throws: as the method above.
   package static func load(
     _ loaders: [TextLoader], _ columns: [[TextColumn]]
   ) throws -> (names: [String], columns: [Vector], described: [TextColumn], faults: TextFaults) {
@@ -51,7 +50,9 @@ extension TextLoader {
       }
       if !isWider {
         // Single cells that are no moments are null; a column of them alone has been described wrongly.
-        faults.unreadTimes = doubts.sorted { $0.key < $1.key }.first { isNull(vectors[$0.key]) }?.value
+        if let doubt = doubts.sorted(by: { $0.key < $1.key }).first(where: { isNull(vectors[$0.key]) }) {
+          throw doubt.value
+        }
         return (columns[0].map { $0.name.isEmpty ? loaders[0].names[$0.index] : $0.name }, vectors, columns[0], faults)
       }
       columns = wider
@@ -67,9 +68,42 @@ extension TextLoader {
     try requireAllBytes()
     if let (piece, failure) = failed {
       throw KernelError(
-        .value, "'\(path)', line \(line(of: failure.record, piece)): \(failure.text)", hint: failure.hint)
+        .value, "'\(path)', line \(line(of: failure.record, piece)): \(failure.text)",
+        hint: failure.hasOtherWidth ? widthAdvice : nil)
     }
     return assembly
+  }
+
+  /// The argument with which most rows load, although some have another number of cells than the first record.
+  private var widthAdvice: String? {
+    var records: [(cells: Int, start: UnsafePointer<UInt8>, piece: Int)] = []
+    for (index, piece) in pieces.enumerated() {
+      let scanner = FieldScanner(format, piece)
+      var position: UnsafePointer<UInt8> = piece.start
+      while position < piece.end, position - piece.start < 1 << 20, let (fields, next) = scanner.record(at: position) {
+        let fits: Bool = fields.count >= cellCount && fields.usedCount <= cellCount
+        if fields.usedCount > 0 { records.append((fits ? cellCount : fields.count, position, index)) }
+        position = next
+      }
+    }
+    let padding: String = "pads short rows with `nullPadding=true`"
+    let shortCount: Int = records.count { $0.cells < cellCount }
+    if 2 * records.count(where: { $0.cells == cellCount }) >= records.count {
+      return "`loadText` skips such rows with `rejects`" + (shortCount > 0 ? ", or \(padding)" : "")
+    }
+    let usual: Int = RecordProbe.usualWidth(records.map(\.cells))
+    if usual < cellCount { return "`loadText` \(padding)" }
+    var remedies: [String] = []
+    if !isPart, let index = records.firstIndex(where: { $0.cells == usual }), 2 * index < records.count {
+      let count: Int = line(of: records[index].start, records[index].piece) - 1
+      remedies.append("`skipRows=\(count)` if the table begins in line \(count + 1)")
+    }
+    if format.delimiter == [9] { remedies.append(#"`delimiter="\\s+"` if runs of blanks separate the columns"#) }
+    if cellCount == 1 || format.delimiter != [44] && !format.isDelimiterGiven {
+      remedies.append("`delimiter=\(format.delimiter == [44] ? #""\t""# : #"",""#)` if each line is one value")
+    }
+    guard !remedies.isEmpty else { return nil }
+    return "most rows have \(usual) cells; give `loadText` " + remedies.joined(separator: ", or ")
   }
 
   func requireAllBytes() throws {

@@ -20,7 +20,7 @@ extension TextLoader {
       }
       notices.append("\(location(of: cell, in: loaders)): \(text)")
     }
-    notices = loaders.flatMap { $0.input.notices() } + notices + loaders.compactMap(\.emptyRecordsNotice)
+    notices = loaders.flatMap(\.openingNotices) + notices
     guard notices.count > noticesMax else { return notices }
     return notices.prefix(noticesMax) + [
       "'\(loaders[0].path)': \(notices.count - noticesMax) more notices are left out"
@@ -51,19 +51,6 @@ extension TextLoader {
     else { return nil }
     return "'\(path)', line \(line(of: position, piece))"
   }
-
-  /// Spreadsheets leave lines of delimiters after the data. They stay rows, because `saveText` writes a row of nulls in
-  /// the same way.
-  var emptyRecordsNotice: String? {
-    guard let piece = pieces.last, !format.isSheet else { return nil }
-    let bytes = UnsafeBufferPointer(start: piece.start, count: piece.end - piece.start)
-    guard let last = bytes.lastIndex(where: { $0 > 32 && !format.delimiter.contains($0) }),
-      let lineBreak = bytes[last...].firstIndex(of: 10), cellCount > 1,
-      let first = bytes[lineBreak...].firstIndex(of: format.delimiter[0]),
-      let location = location(of: UInt(bitPattern: piece.start + first))
-    else { return nil }
-    return "\(location): the records from here on have only empty cells, and are read as rows of nulls"
-  }
 }
 
 extension ColumnSample {
@@ -77,11 +64,11 @@ extension ColumnSample {
       if reading.type.isTemporal, !hasZone, let cell = evidence.shifted {
         return (cell, "`\(name)` is converted to UTC, because cells such as '\(cell.text)' have an offset")
       }
-      guard kind == .digitDate, reading.type == .date, first.text.utf8.count == 6 else { return nil }
+      guard hasOnlySixDigitDates else { return nil }
       return (
         first,
-        "`\(name)` is read as dates (yyMMdd), because all cells fit, such as '\(first.text)'; "
-          + "to keep the digits, give it the type SYMBOL or INT in a `schema`"
+        "`\(name)` is read as numbers, although all cells fit yyMMdd, such as '\(first.text)'; "
+          + "to read dates, give it the type DATE in a `schema`"
       )
     }
     let start = "`\(name)` is read as strings, because"
@@ -110,7 +97,7 @@ extension ColumnSample {
     let cell = evidence.stray ?? first
     // A code with a leading zero is meant to be a string.
     let isCode = cell.text.hasPrefix("0") && cell.text.utf8.allSatisfy { $0 &- 48 <= 9 }
-    guard !isCode, !hasLeadingZero, evidence.valueCount >= evidence.stringCount || ColumnSample.isAmount(cell.text)
+    guard !isCode, evidence.valueCount >= evidence.stringCount || ColumnSample.isAmount(cell.text)
     else {
       return evidence.padded.map {
         ($0, "`\(name)` keeps the spaces around cells such as '\($0.text)'; `trim=true` of `loadText` removes them")

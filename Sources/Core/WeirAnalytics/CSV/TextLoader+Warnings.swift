@@ -12,23 +12,11 @@ extension TextLoader {
           kind: .renamedColumns, text: "columns are renamed to unique identifiers: \(changes)",
           hint: "a `schema` or `rename!` gives them other names"))
     }
-    for column in columns where column.type.hasDate {
-      guard let cell = column.shortYear else { continue }
-      let location: String = location(of: cell, in: loaders)
-      let isYearFirst: Bool = column.pattern == nil
-      let parts: [String] = isYearFirst ? ["dd", "MM", "yy"] : ["yy", "MM", "dd"]
-      let other: String = parts.joined(separator: String(cell.text.dropFirst(2).prefix(1)))
-      warnings.append(
-        TextWarning(
-          text: "\(location): `\(column.name)` has dates with a two-digit year, such as '\(cell.text)', and is read "
-            + "with the year \(isYearFirst ? "first" : "last")",
-          hint: "give the order in the column `format` of a `schema`, such as \"\(other)\""))
-    }
     return Array(warnings.prefix(noticesMax))
   }
 
-  private var layoutWarnings: [TextWarning] {
-    var warnings: [TextWarning] = []
+  var layoutWarnings: [TextWarning] {
+    var warnings: [TextWarning] = openingWarnings
     if let loss = input.sheet?.loss {
       warnings.append(TextWarning(kind: .lostValue, text: loss, hint: "correct or recalculate the workbook"))
     }
@@ -38,17 +26,48 @@ extension TextLoader {
           text: "'\(path)': the first line looks like a header, but is read as data because of '\(cell)'",
           hint: "pass `containHeader=true` to `loadText` if it has the column names, and `false` if not"))
     }
-    if cellCount == 1, !format.isDelimiterGiven, !format.isSheet,
-      let sign = writtenNames.first?.first(where: ";\t|".utf8.contains)
-    {
-      let delimiter: String = String(Unicode.Scalar(sign)).debugDescription
+    if let line = lineOfTotals {
       warnings.append(
         TextWarning(
-          text:
-            "'\(path)' is read as one column, because \(delimiter) splits its lines into different numbers of cells",
-          hint: "pass the `delimiter` to `loadText`, and `rejects` to skip the bad lines"))
+          text: "'\(path)', line \(line): the last row seems to hold totals, and is read like any other",
+          hint: "leave it out with `where`, or remove it from the file"))
     }
     return warnings
+  }
+
+  private static let totalLabels: [String] =
+    "total totals totale totaal sum summe gesamt subtotal итого 合计 总计 合計 總計".split(separator: " ").map(String.init)
+
+  /// The line of the last row, if it has numbers and is labelled as a total, or has no label and a sum of all others.
+  private var lineOfTotals: Int? {
+    guard cellCount > 1, let piece = pieces.last else { return nil }
+    let scanner = FieldScanner(format, piece)
+    var (start, last): (UnsafePointer<UInt8>, [TextField]) = (piece.end, [])
+    while last.usedCount == 0, start > piece.start {
+      repeat { start -= 1 } while start > piece.start && start[-1] != 10
+      last = scanner.record(at: start)?.fields ?? []
+    }
+    func number(_ field: TextField) -> Double? {
+      WrittenNumber(field.trimmed, decimalComma: format.delimiter == [59])?.text
+        .withUnsafeBufferPointer(NumberScan.slowDouble)
+    }
+    guard start > piece.start, let label = last.first(where: { !$0.trimmed.isEmpty }) else { return nil }
+    let words: [Substring] = label.text.lowercased().split { !$0.isLetter && !$0.isNumber }.filter { $0 != "grand" }
+    if words.count <= 3, let word = words.first, Self.totalLabels.contains(String(word)) {
+      return last.contains { number($0) != nil } ? line(of: start, pieces.count - 1) : nil
+    }
+    guard last[0].trimmed.isEmpty, pieces.count == 1, start - piece.start < 64 << 10 else { return nil }
+    var (position, rows): (UnsafePointer<UInt8>, [[TextField]]) = (piece.start, [])
+    while position < start, let (fields, next) = scanner.record(at: position) {
+      if fields.usedCount > 0 { rows.append(fields) }
+      position = next
+    }
+    let hasSum: Bool = last.indices.contains { column in
+      let values: [Double] = rows.compactMap { column < $0.count ? number($0[column]) : nil }.filter { $0 != 0 }
+      guard values.count > 2, let total = number(last[column]) else { return false }
+      return abs(values.reduce(0, +) - total) < 1e-6 * abs(total)
+    }
+    return hasSum && rows.allSatisfy { !$0[0].trimmed.isEmpty } ? line(of: start, 0) : nil
   }
 
   /// Whether a first record that has values still differs from the records below, as a header does.

@@ -12,11 +12,12 @@ import WeirTables
 /// - A cell that does not fit a type which the user gives is null. Where the type comes from the sample, the column
 ///   gets a wider one that holds the cell, too, and the file is read again.
 /// - `NA` and other marks of missing values are null, except among strings.
+/// - A record of only delimiters is skipped, and so are unnamed last columns without any value.
 /// - A record with more or fewer cells than the first is an error, unless the format pads or rejects it.
 package struct TextLoader {
   let input: TextInput
   package var path: String { input.path }
-  let format: TextFormat
+  private(set) var format: TextFormat
   let pieces: [TextPiece]
   /// Keeps the memory of `pieces`.
   let text: TextPieces
@@ -27,7 +28,10 @@ package struct TextLoader {
   /// The cell because of which a likely header is read as data.
   private(set) var doubtfulName: String?
   private(set) var hasRowNames: Bool = false
-  /// The format as it was given, if the delimiter was guessed from records of different lengths.
+  /// The notices and notes about the lines above the table, and about the encoding.
+  package private(set) var openingNotices: [String] = []
+  private(set) var openingWarnings: [TextWarning] = []
+  /// The format as it was given, if the guess of the delimiter is uncertain.
   private var formatBeforeGuess: TextFormat?
   /// Where the first record that is data begins.
   let body: UnsafePointer<UInt8>
@@ -50,9 +54,6 @@ package struct TextLoader {
     pieces.contains { UnsafeBufferPointer(start: $0.start, count: $0.end - $0.start).contains { $0 != 10 && $0 != 13 } }
   }
 
-  /// Whether the header ends with a delimiter, as each record may.
-  private let endsWithDelimiter: Bool
-
   /// - Throws: `.io` when the file is empty, `.value` when its first record never ends.
   package init(_ input: TextInput, _ format: TextFormat, threads: any Threads) throws {
     let (path, file) = (input.path, input.text.file)
@@ -62,30 +63,40 @@ package struct TextLoader {
     var format = format
     format.isSheet = input.sheet != nil
     // The skipped rows of a sheet are empty lines already.
-    if format.isSheet { format.skippedLines = 0 }
+    var skippedLines: Int = format.isSheet ? 0 : format.skippedLines ?? 0
     var start = input.text.start
-    for _ in 0..<format.skippedLines {
+    for _ in 0..<skippedLines {
       guard let lineBreak = bytes[start...].firstIndex(of: 10) else {
         throw KernelError(.io, "'\(path)' has fewer lines than are to be skipped")
       }
       start = lineBreak + 1
     }
     let opening = TextOpening(UnsafeBufferPointer(rebasing: bytes[min(start, bytes.count)...]), format)
-    if opening.isUneven, opening.delimiter != format.delimiter { formatBeforeGuess = format }
-    format.delimiter = format.isSheet ? [UInt8(ascii: ",")] : opening.delimiter
-    format.skippedLines += opening.skippedLines
+    if opening.isUncertain { formatBeforeGuess = format }
+    format = opening.format
+    if format.isSheet {
+      format.delimiter = [UInt8(ascii: ",")]
+      format.isAligned = false
+      format.keepsEmptyRecords = true
+    }
+    skippedLines += opening.skippedLines
     file.willReadOnce()
     text = TextPieces(file, start: start + opening.skippedBytes, format, threads: threads)
     self.input = input
     self.format = format
     self.threads = threads
+    openingNotices = input.sheet?.notices ?? [opening.notice(path: path)].compactMap { $0 }
+    let invalid: TextWarning? = try text.invalidLine.map {
+      try input.invalidBytes(inLine: skippedLines + $0 + 1, format)
+    }
+    openingWarnings = [invalid, opening.warning(path: path)].compactMap { $0 }
     var pieces = text.pieces
     guard let first = pieces.first else { throw KernelError(.io, "'\(path)' is empty") }
     var record = first.start
     while record < first.end, record.pointee == 10 || record.pointee == 13 { record += 1 }
     guard record < first.end else { throw KernelError(.io, "'\(path)' has no records") }
     guard case (var fields, let next)? = FieldScanner(format, first).record(at: record) else {
-      throw KernelError.value("'\(path)', line \(format.skippedLines + 1): a quoted cell is never closed")
+      throw KernelError.value("'\(path)', line \(skippedLines + 1): a quoted cell is never closed")
     }
     var hasHeader: Bool =
       format.hasHeader
@@ -101,15 +112,50 @@ package struct TextLoader {
     if hasRowNames { fields.insert(TextField(start: record, count: 0, end: record), at: 0) }
     header = hasHeader ? HeaderRecord(from: record, to: next) : nil
     textNames = Set(fields.indices.filter { CellKind(fields[$0].trimmed) == .text })
-    endsWithDelimiter = hasHeader && fields.count > 1 && fields[fields.count - 1].count == 0
     names = TextLoader.names(fields, hasHeader: hasHeader)
     writtenNames = hasHeader ? fields.map { Array($0.trimmed) } : []
-    linesBefore = format.skippedLines + ByteScan.count(10, 0, from: first.start, to: hasHeader ? next : record).0
+    linesBefore = skippedLines + ByteScan.count(10, 0, from: first.start, to: hasHeader ? next : record).0
     body = hasHeader ? next : record
     bodyOffset = start + opening.skippedBytes + (body - first.start)
     pieces[0].start = body
-    pieces[0].rowsMax -= linesBefore - format.skippedLines
+    pieces[0].rowsMax -= linesBefore - skippedLines
     self.pieces = pieces
+    let named: Int = max(1, fields.lastIndex { !$0.trimmed.isEmpty || $0.isQuoted }.map { $0 + 1 } ?? fields.count)
+    if hasHeader, named < fields.count { setCellCount(try usedCellCount(atLeast: named)) }
+  }
+
+  /// The number of cells up to the last one that has a value in some record.
+  private func usedCellCount(atLeast least: Int) throws -> Int {
+    let splitter = RecordSplitter(format, cellCount: cellCount, findsCells: true)
+    var (used, fields): (Int, [TextField]) = (least, [])
+    for piece in pieces {
+      let scanner = FieldScanner(format, piece)
+      var (position, kept): (UnsafePointer<UInt8>, UnsafePointer<UInt8>) = (piece.start, piece.start)
+      while position < piece.end, used < cellCount {
+        try Interruption.check()
+        if let batch = splitter?.next(from: position, to: piece.end) {
+          let last: Int? = (used..<cellCount).last { cell in
+            (0..<batch.count).contains { !batch.field($0, cell: cell).trimmed.isEmpty }
+          }
+          used = last.map { $0 + 1 } ?? used
+          position = batch.end
+        } else {
+          position = scanner.record(at: position, into: &fields) ?? ByteScan.nextLine(position, piece.end)
+          if fields.usedCount <= cellCount { used = max(used, fields.usedCount) }
+        }
+        guard format.isReadInParts, position - kept > 4 << 20 else { continue }
+        text.evict()
+        kept = position
+      }
+    }
+    return used
+  }
+
+  /// Leaves out empty last cells of the header, or makes them columns again.
+  private mutating func setCellCount(_ count: Int) {
+    format.emptyLastCells += cellCount - count
+    names = ColumnNames.unique((0..<count).map { $0 < names.count ? names[$0] : "col\($0)" }, separator: "_")
+    writtenNames = (0..<count).map { $0 < writtenNames.count ? writtenNames[$0] : [] }
   }
 
   /// A cell that begins with a digit or is a number is a value, unless it is a text, such as `1st`, above a column of
@@ -118,12 +164,13 @@ package struct TextLoader {
     _ fields: [TextField], above next: UnsafePointer<UInt8>, _ pieces: [TextPiece], _ format: TextFormat
   ) -> Bool {
     let doubtful = fields.indices.filter { !fields[$0].mayBeName }
-    if doubtful.isEmpty { return true }
-    guard next < pieces[0].end,
-      doubtful.allSatisfy({ CellKind(fields[$0].trimmed) == .text && !fields[$0].trimmed.allSatisfy { $0 &- 48 <= 9 } })
-    else {
-      return false
+    if doubtful.isEmpty { return fields.count == 1 || fields.usedCount > 0 }
+    func isText(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+      var dates: WrittenDate = WrittenDate()
+      dates.add(bytes, isStrict: true)
+      return CellKind(bytes) == .text && !bytes.allSatisfy { $0 &- 48 <= 9 } && dates.fitsNoPattern
     }
+    guard next < pieces[0].end, doubtful.allSatisfy({ isText(fields[$0].trimmed) }) else { return false }
     let below = TextSample(from: next, pieces, format, columnCount: fields.count, isBrief: true).readings
     return doubtful.allSatisfy { below[$0].type != .symbol }
   }
@@ -131,7 +178,7 @@ package struct TextLoader {
   /// Reads a part of a file.
   /// - Throws: `.io` when the file has become shorter since it was cut into parts.
   package init(_ part: TextPart, on disk: any Disk, threads: any Threads) throws {
-    let input = try part.converted ?? TextInput(disk.map(part.path), path: part.path, encoding: "UTF-8")
+    let input = try part.converted ?? TextInput(disk.map(part.path), path: part.path)
     let file = input.text.file
     guard part.end <= file.bytes.count else { throw DecodedText.shorterError(part.path) }
     isPart = true
@@ -144,7 +191,7 @@ package struct TextLoader {
     header = bytes.flatMap { bytes in
       part.header.map { HeaderRecord(from: bytes + $0.lowerBound, to: bytes + $0.upperBound) }
     }
-    (textNames, endsWithDelimiter) = (part.textNames, false)
+    textNames = part.textNames
     self.threads = threads
   }
 
@@ -162,11 +209,14 @@ package struct TextLoader {
     }
   }
 
-  /// Where a schema has a column less than a header that ends with a delimiter, there is no column behind it: cells
-  /// there must be empty. A schema of one column that the header lacks stands for whole lines, rather than for an
-  /// uncertain delimiter.
+  /// Keeps the empty last cells that a schema has columns for.
+  package mutating func expect(cellCount count: Int) {
+    if count > cellCount, count <= cellCount + format.emptyLastCells { setCellCount(count) }
+  }
+
+  /// A schema of one column that the header lacks stands for whole lines, rather than for an uncertain delimiter.
   package mutating func expect(_ columns: [String]) throws {
-    if endsWithDelimiter, names.count == columns.count + 1 { names.removeLast() }
+    expect(cellCount: columns.count)
     guard var given = formatBeforeGuess, columns.count == 1, index(ofColumn: columns[0]) == nil else { return }
     given.isDelimiterGiven = true
     self = try TextLoader(input, given, threads: threads)
@@ -239,7 +289,6 @@ package struct TextLoader {
         ).caused(by: .unknownDateFormat)
       }
       column.pattern = reading.pattern
-      column.shortYear = cells.columns[column.index].shortYear
       return column
     }
   }

@@ -1,149 +1,136 @@
 import WeirTables
 
-/// Guesses the delimiter and the number of title lines above the column names from the first records.
+/// Finds the layout of a text from its first records: the delimiter, the blanks after it, and the lines above the
+/// header. It changes nothing that the format gives.
 struct TextOpening {
-  private(set) var delimiter: [UInt8]
-  /// Bytes and lines above the names: titles, and the line `sep=;` that Excel takes as a hint.
-  private(set) var skippedBytes = 0
-  private(set) var skippedLines = 0
-  /// Whether the records have different numbers of cells, so that the guess is less certain.
-  private(set) var isUneven: Bool = false
+  /// The format with the delimiter and the blanks that were found.
+  private(set) var format: TextFormat
+  /// Bytes and lines above the names: titles, comments, and the line `sep=;` that Excel takes as a hint.
+  private(set) var skippedBytes: Int = 0
+  private(set) var skippedLines: Int = 0
+  /// Whether the delimiter is a guess that whole lines would fit as well.
+  private(set) var isUncertain: Bool = false
   /// Whether the header lacks a name for the first column, as R writes row names.
   private(set) var hasRowNames: Bool = false
+  private var hasTitles: Bool = false
+  /// Another reading that fits too, and the argument for it.
+  private var doubt: (text: String, hint: String)?
 
-  private struct Record {
-    var start: Int
-    var cells: Int
-    /// The number of cells that are not empty.
-    var filled: Int
-    /// The number of cells up to the last one that is not empty.
-    var used: Int
-    /// Whether each cell may be the name of a column. This and the next are false after the records that may be names
-    /// and the one below them.
-    var mayBeNames: Bool
-    /// Some cell is a number, a date or the like.
-    var holdsValues: Bool
+  private static let probeBytes: Int = 1 << 20
+  /// A shorter text is copied whole. A longer one is read in place, without its last line.
+  private static let copiedBytesMax: Int = 64 << 10
+  /// The comma first: where others fit as well, it is the usual one.
+  private static let delimiters: [[UInt8]] = [",", "\t", ";", "|"].map { Array($0.utf8) }
+
+  /// - Parameter text: from the first line on that the format does not skip.
+  init(_ text: UnsafeBufferPointer<UInt8>, _ given: TextFormat) {
+    format = given
+    guard !given.isSheet, let base = text.baseAddress, !text.isEmpty else { return }
+    if text.count > Self.copiedBytesMax,
+      let end = text.dropLast(TextPieces.marginBytes).prefix(Self.probeBytes).lastIndex(of: 10),
+      end >= Self.copiedBytesMax / 2
+    {
+      choose(from: base, to: base + end + 1)
+      return
+    }
+    let copy = TextPieces.padded(UnsafeBufferPointer(rebasing: text.prefix(Self.probeBytes)))
+    defer { copy.deallocate() }
+    if let start = copy.baseAddress { choose(from: start, to: start + copy.count - TextPieces.marginBytes) }
   }
 
-  private static let probeBytes = 64 << 10
-  private static let recordsMax = 50
-  private static let titlesMax = 10
-  /// The comma first: where others fit as well, it is the usual one.
-  private static let delimiters = [",", "\t", ";", "|"].map { Array($0.utf8) }
+  /// The notice about titles and comments.
+  func notice(path: String) -> String? {
+    guard hasTitles else { return nil }
+    let count: String = TextFaults.counted(skippedLines, "line above the table is", "lines above the table are")
+    return "'\(path)': \(count) skipped; `skipRows` of `loadText` sets that number"
+  }
 
-  /// - Parameter text: from its first line on.
-  init(_ text: UnsafeBufferPointer<UInt8>, _ format: TextFormat) {
-    delimiter = format.delimiter
-    guard !format.isSheet else { return }
-    var end = min(text.count, TextOpening.probeBytes)
-    if end < text.count { end = text[..<end].lastIndex(of: 10).map { $0 + 1 } ?? end }
-    // The scanner wants a line break at the end, and room behind it.
-    let probe = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: end + TextPieces.marginBytes)
-    defer { probe.deallocate() }
-    probe.initialize(repeating: 10)
-    guard let base = probe.baseAddress, let source = text.baseAddress else { return }
-    base.update(from: source, count: end)
-    let bytes = UnsafeBufferPointer(rebasing: UnsafeBufferPointer(probe)[..<(end + 1)])
-    let hint = takeHint(bytes)
-    let candidates = format.isDelimiterGiven || hint ? [delimiter] : TextOpening.delimiters
-    choose(candidates, bytes, format)
+  func warning(path: String) -> TextWarning? { doubt.map { TextWarning(text: "'\(path)' \($0.text)", hint: $0.hint) } }
+
+  private mutating func choose(from base: UnsafePointer<UInt8>, to end: UnsafePointer<UInt8>) {
+    takeHint(UnsafeBufferPointer(start: base, count: end - base))
+    let start: UnsafePointer<UInt8> = base + skippedBytes
+    var best = RecordProbe(from: start, to: end, format)
+    var others: [RecordProbe] = []
+    for delimiter in Self.delimiters.dropFirst() where !format.isDelimiterGiven && (best.fit < 3 || best.hasTitles) {
+      var other: TextFormat = format
+      other.delimiter = delimiter
+      let probe = RecordProbe(from: start, to: end, other)
+      let isEarlier: Bool = (probe.records.first?.start ?? end) < (best.records.first?.start ?? end)
+      if probe.fit > best.fit || probe.fit == 3 && isEarlier { best = probe } else { others.append(probe) }
+    }
+    // Some people align columns with tabs and spaces together.
+    if best.fit == 0 || best.fit < 3 && best.format.delimiter == [9], !format.isDelimiterGiven {
+      var other: TextFormat = format
+      other.delimiter = [32]
+      other.isAligned = true
+      // Blanks do not show which cell of a short row is missing.
+      other.nullPadding = format.nullPadding ?? false
+      let probe = RecordProbe(from: start, to: end, other)
+      if Self.isAligned(probe) { best = probe } else if best.fit == 0 { doubtOneColumn(others, aligned: probe, base) }
+    }
+    isUncertain = best.format.delimiter != format.delimiter && (best.fit < 3 || best.format.isAligned)
+    format = best.format
+    hasRowNames = best.hasRowNames
+    hasTitles = best.hasTitles
+    if format.trimsCells == nil { format.skipsLeadingBlanks = best.hasBlankAfterDelimiters }
+    if format.skippedLines == nil, format.hasHeader != false, let rival = best.rivalHeader {
+      let count: Int = lines(above: rival, base)
+      doubt = (
+        "seems to have its header in line \(count + 1), which is read as a row",
+        "pass `skipRows=\(count)` to `loadText` if it is the header")
+    }
+    // Empty records stay where they may be rows, or a header without names.
+    guard let first = best.records.first,
+      hasTitles || !format.keepsEmptyRecords && format.hasHeader.map({ $0 && best.areNames(first) }) ?? true
+    else { return }
+    skippedBytes = first.start - base
+    skippedLines = ByteScan.count(10, 0, from: base, to: first.start).0
   }
 
   /// The line `sep=;`.
-  private mutating func takeHint(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-    guard bytes.starts(with: "sep=".utf8), let lineBreak = bytes.firstIndex(of: 10) else { return false }
-    let sign = bytes[4..<lineBreak].filter { $0 != 13 }
-    guard sign.count == 1 else { return false }
-    (delimiter, skippedBytes, skippedLines) = (sign, lineBreak + 1, 1)
-    return true
+  private mutating func takeHint(_ bytes: UnsafeBufferPointer<UInt8>) {
+    guard bytes.starts(with: "sep=".utf8), let lineBreak = bytes.firstIndex(of: 10) else { return }
+    let sign: [UInt8] = bytes[4..<lineBreak].filter { $0 != 13 }
+    guard sign.count == 1 else { return }
+    if !format.isDelimiterGiven { format.delimiter = sign }
+    format.isDelimiterGiven = true
+    skippedBytes = lineBreak + 1
+    skippedLines = 1
   }
 
-  private mutating func choose(_ candidates: [[UInt8]], _ bytes: UnsafeBufferPointer<UInt8>, _ format: TextFormat) {
-    let skipsTitles: Bool = format.hasHeader != false
-    var best: (delimiter: [UInt8], titles: Int, start: Int)?
-    for candidate in candidates where best?.titles != 0 {
-      let records = TextOpening.records(bytes, from: skippedBytes, candidate, format)
-      guard let titles = TextOpening.titles(in: records), titles == 0 || skipsTitles, titles < best?.titles ?? .max
-      else { continue }
-      best = (candidate, titles, records[titles].start)
+  /// Whether runs of blanks give equally many columns, of which one is numeric.
+  private static func isAligned(_ probe: RecordProbe) -> Bool {
+    guard probe.fit == 3, probe.hasNumericColumn, let first = probe.records.first else { return false }
+    // With single blanks, a title may be the header of one column.
+    if probe.records.startIndex > 0 { return probe.records.contains(where: probe.hasRunOfBlanks) }
+    if probe.areNames(first) { return true }
+    // Each line may be one value, such as `15 Mar 2024` or `1 700`.
+    var lines = ColumnSample(SampleRules(delimiter: 44))
+    for record in probe.records {
+      guard let last = probe.fields(of: record).last else { continue }
+      lines.add(TextField(start: record.start, count: last.start + last.count - record.start, end: last.end))
     }
-    for candidate in candidates where best == nil {
-      let records = TextOpening.records(bytes, from: skippedBytes, candidate, format)
-      hasRowNames = skipsTitles && TextOpening.haveRowNames(records)
-      guard let titles = hasRowNames ? 0 : TextOpening.titles(inUneven: records, format) else { continue }
-      best = (candidate, titles, records[titles].start)
-      isUneven = true
+    return lines.reading(NumberMarks()).type.isLiteral
+  }
+
+  /// Notes a delimiter that splits most lines of a text that is read as one column.
+  private mutating func doubtOneColumn(_ others: [RecordProbe], aligned: RecordProbe, _ base: UnsafePointer<UInt8>) {
+    let argument: String
+    if let (probe, row) = others.lazy.compactMap({ probe in probe.startOfEvenRows.map { (probe, $0) } }).first {
+      let delimiter: String = String(decoding: probe.format.delimiter, as: UTF8.self).debugDescription
+      argument = "delimiter=\(delimiter), skipRows=\(lines(above: row, base))"
+    } else if 2 * aligned.records.count(where: aligned.hasRunOfBlanks) > max(2, aligned.records.count) {
+      argument = #"delimiter="\\s+""#
+    } else {
+      return
     }
-    guard let best else { return }
-    delimiter = best.delimiter
-    guard best.titles > 0 else { return }
-    skippedLines += bytes[skippedBytes..<best.start].count { $0 == 10 }
-    skippedBytes = best.start
+    doubt = (
+      "is read as one column, although most lines have several",
+      "pass `\(argument)` to `loadText` to split them, or `delimiter=\",\"` to keep them whole")
   }
 
-  private static func records(
-    _ bytes: UnsafeBufferPointer<UInt8>, from start: Int, _ delimiter: [UInt8], _ format: TextFormat
-  ) -> [Record] {
-    guard let base = bytes.baseAddress else { return [] }
-    let scanner = FieldScanner(delimiter, limit: base + bytes.count, trimsCells: format.trimsCells)
-    var records: [Record] = []
-    var fields: [TextField] = []
-    var position = base + start
-    while position < scanner.limit, records.count < recordsMax {
-      if position.pointee == 10 || position.pointee == 13 {
-        position += 1
-        continue
-      }
-      guard let next = scanner.record(at: position, into: &fields) else { break }
-      let isEarly: Bool = records.count <= titlesMax + 1
-      records.append(
-        Record(
-          start: position - base, cells: fields.count, filled: fields.count { !$0.trimmed.isEmpty },
-          used: (fields.lastIndex { $0.count > 0 } ?? -1) + 1,
-          mayBeNames: isEarly && fields.allSatisfy { $0.trimmed.isEmpty || $0.mayBeName },
-          holdsValues: isEarly && fields.contains { !$0.trimmed.isEmpty && CellKind($0.trimmed) != .text }))
-      position = next
-    }
-    return records
-  }
-
-  /// How many records above the names are titles, which fill one cell at most. Nil when the records are not cut into
-  /// equally many cells.
-  private static func titles(in records: [Record]) -> Int? {
-    guard let width = records.last?.cells, width > 1 else { return nil }
-    let first = (records.lastIndex { $0.cells != width } ?? -1) + 1
-    if first == 0 {
-      // Spreadsheets fill up the line of a title with empty cells.
-      guard width > 2, records[0].filled == 1, let names = records.firstIndex(where: { $0.filled > 1 }),
-        areNames(names, in: records)
-      else { return 0 }
-      return names
-    }
-    return records[..<first].allSatisfy { $0.filled <= 1 } && areNames(first, in: records) ? first : nil
-  }
-
-  /// The number of titles above records that lack their last cells. Nil unless most records have several cells.
-  private static func titles(inUneven records: [Record], _ format: TextFormat) -> Int? {
-    guard let first = records.firstIndex(where: { $0.cells > 1 }),
-      first == 0 || format.hasHeader != false && areNames(first, in: records)
-    else { return nil }
-    let rest: ArraySlice<Record> = records[(first + 1)...]
-    guard format.rejectsRecords || rest.allSatisfy({ $0.used <= records[first].cells }) else { return nil }
-    return 2 * rest.count { $0.cells > 1 } >= rest.count ? first : nil
-  }
-
-  /// Whether each record has one cell more than the header, and not merely a delimiter at its end.
-  private static func haveRowNames(_ records: [Record]) -> Bool {
-    guard records.count > 1, records[0].cells > 1, records[0].filled == records[0].cells, !areNames(1, in: records)
-    else { return false }
-    let width: Int = records[0].cells + 1
-    return records[1...].allSatisfy { $0.cells == width } && records.contains { $0.used == width }
-  }
-
-  /// Whether a record has a name in each cell, and values below.
-  private static func areNames(_ index: Int, in records: [Record]) -> Bool {
-    let record = records[index]
-    return index <= titlesMax && record.filled == record.cells && record.mayBeNames && index + 1 < records.count
-      && records[index + 1].holdsValues
+  private func lines(above record: RecordProbe.Record, _ base: UnsafePointer<UInt8>) -> Int {
+    (format.skippedLines ?? 0) + ByteScan.count(10, 0, from: base, to: record.start).0
   }
 }

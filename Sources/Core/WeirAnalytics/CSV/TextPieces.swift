@@ -28,6 +28,8 @@ final class TextPieces {
   private let format: TextFormat
   /// In the order of the text; the last one is the tail.
   private(set) var pieces: [TextPiece] = []
+  /// The line, counted from 0 at the start, with the first byte that is not UTF-8. A part of a file has none.
+  private(set) var invalidLine: Int?
 
   deinit { tail.deallocate() }
 
@@ -48,26 +50,37 @@ final class TextPieces {
     self.format = format
     let bytes = UnsafeBufferPointer(rebasing: file.bytes.bindMemory(to: UInt8.self).prefix(end ?? .max))
     let isFollowed = bytes.count < file.bytes.count
+    let validates: Bool = end == nil
     guard let base = bytes.baseAddress, bytes.count - start > TextPieces.wholeCopyBytesMax else {
       tail = TextPieces.padded(UnsafeBufferPointer(rebasing: bytes[min(start, bytes.count)...]))
-      addTail(isFollowed: isFollowed)
+      addTail(isFollowed: isFollowed, validates: validates)
       return
     }
     let evicted = format.isReadInParts && end == nil ? file : nil
     let end = base + bytes.count
-    let mapped = TextPieces.cut(base + start, end, format, evicting: evicted, threads)
+    let (mapped, line) = TextPieces.cut(base + start, end, format, evicting: evicted, validates: validates, threads)
     pieces = mapped
+    invalidLine = line
     let tailStart = mapped.last?.end ?? base + start
     tail = TextPieces.padded(UnsafeBufferPointer(start: tailStart, count: end - tailStart))
-    addTail(isFollowed: isFollowed)
+    addTail(isFollowed: isFollowed, validates: validates)
   }
 
-  private func addTail(isFollowed: Bool) {
+  private func addTail(isFollowed: Bool, validates: Bool) {
     guard let start = tail.baseAddress else { return }
     let count = tail.count - TextPieces.marginBytes
     let end = UnsafePointer(start) + count
-    let lines = ByteScan.count(10, 0, from: start, to: end).0
+    let (lines, _, isASCII) = ByteScan.count(10, 0, from: start, to: end)
+    if validates, !isASCII, invalidLine == nil, let line = TextPieces.invalidLine(from: start, to: end) {
+      invalidLine = pieces.reduce(line) { $0 + $1.rowsMax }
+    }
     pieces.append(TextPiece(start: UnsafePointer(start), end: end, rowsMax: lines, isFollowed: isFollowed))
+  }
+
+  /// The number of line breaks before the first byte that is not UTF-8; nil if all are valid.
+  static func invalidLine(from start: UnsafePointer<UInt8>, to end: UnsafePointer<UInt8>) -> Int? {
+    ForeignBytes.firstInvalid(in: UnsafeBufferPointer(start: start, count: end - start))
+      .map { ByteScan.count(10, 0, from: start, to: start + $0).0 }
   }
 
   /// A copy that ends with a line break, with room behind.
@@ -82,12 +95,12 @@ final class TextPieces {
   /// The text up to about `tailBytes` before its end, for as many threads as there are.
   private static func cut(
     _ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>, _ format: TextFormat, evicting file: MappedFile?,
-    _ threads: any Threads
-  ) -> [TextPiece] {
+    validates: Bool, _ threads: any Threads
+  ) -> (pieces: [TextPiece], invalidLine: Int?) {
     let last = end - tailBytes
     return cut(
       start, end, at: (1...threads.parallelism).map { start + (last - start) / threads.parallelism * $0 }, format,
-      evicting: file, threads)
+      evicting: file, validates: validates, threads)
   }
 
   /// The text in pieces of about `size` bytes: where each begins in the file, and its line breaks.
@@ -96,7 +109,7 @@ final class TextPieces {
     let bytes = file.bytes.bindMemory(to: UInt8.self)
     guard let base = bytes.baseAddress, bytes.count - start > size + TextPieces.tailBytes else { return [(start, 0)] }
     let targets = stride(from: start + size, to: bytes.count - TextPieces.tailBytes, by: size).map { base + $0 }
-    let pieces = TextPieces.cut(base + start, base + bytes.count, at: targets, format, evicting: file, threads)
+    let pieces = TextPieces.cut(base + start, base + bytes.count, at: targets, format, evicting: file, threads).pieces
     // Behind the last target there is another part.
     return pieces.map { ($0.start - base, $0.rowsMax) } + [((pieces.last?.end ?? base + start) - base, 0)]
   }
@@ -106,32 +119,36 @@ final class TextPieces {
   /// - Parameter file: the file whose pages go when they are scanned; nil to keep them.
   private static func cut(
     _ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>, at targets: [UnsafePointer<UInt8>],
-    _ format: TextFormat, evicting file: MappedFile?, _ threads: any Threads
-  ) -> [TextPiece] {
+    _ format: TextFormat, evicting file: MappedFile?, validates: Bool = false, _ threads: any Threads
+  ) -> (pieces: [TextPiece], invalidLine: Int?) {
     let records = QuotedRecords(format, end: end)
     // Names are often quoted where nothing else is.
     let body = records.recordEnd(from: start) ?? start
     let lineStarts = targets.map { lineStart(notBehind: $0, start) }
-    let (pieces, quotes) = counted(between(start, lineStarts), body, evicting: file, threads)
-    guard quotes > 0 else { return pieces }
+    let (pieces, quotes, line) = counted(
+      between(start, lineStarts), body, evicting: file, validates: validates, threads)
+    guard quotes > 0 else { return (pieces, line) }
     var previous = start
     let borders = targets.map { target in
       scan(from: previous, to: target, evicting: file) { previous = records.border(from: previous, notBehind: $1) }
       return previous
     }
-    return counted(between(start, borders), body, evicting: file, threads).pieces
+    return (counted(between(start, borders), body, evicting: file, validates: false, threads).pieces, line)
   }
 
-  /// Calls `body` with the start and the end of consecutive slices of some bytes.
+  /// Calls `body` with the start and the end of consecutive slices of some bytes. No slice cuts a character.
   private static func scan(
     from start: UnsafePointer<UInt8>, to end: UnsafePointer<UInt8>, evicting file: MappedFile?,
     _ body: (UnsafePointer<UInt8>, UnsafePointer<UInt8>) -> Void
   ) {
     guard let file else { return body(start, end) }
-    for first in stride(from: start, to: end, by: scannedBytesMax) {
-      let last = first + min(scannedBytesMax, end - first)
+    var first: UnsafePointer<UInt8> = start
+    while first < end {
+      var last: UnsafePointer<UInt8> = first + min(scannedBytesMax, end - first)
+      while last < end, last.pointee & 0xC0 == 0x80 { last += 1 }
       body(first, last)
       file.evict(from: first, to: last)
+      first = last
     }
   }
 
@@ -149,25 +166,33 @@ final class TextPieces {
 
   /// Counts line breaks, and the quotes behind the first record.
   private static func counted(
-    _ pieces: [TextPiece], _ body: UnsafePointer<UInt8>, evicting file: MappedFile?, _ threads: any Threads
-  ) -> (pieces: [TextPiece], quotes: Int) {
-    let counts = UnsafeMutablePointer<(Int, Int)>.allocate(capacity: max(pieces.count, 1))
+    _ pieces: [TextPiece], _ body: UnsafePointer<UInt8>, evicting file: MappedFile?, validates: Bool,
+    _ threads: any Threads
+  ) -> (pieces: [TextPiece], quotes: Int, invalidLine: Int?) {
+    typealias Counts = (lines: Int, quotes: Int, invalidLine: Int?)
+    let counts = UnsafeMutablePointer<Counts>.allocate(capacity: max(pieces.count, 1))
     defer { counts.deallocate() }
     threads.perform(count: pieces.count) { index in
-      var total = (0, 0)
+      var total: Counts = (0, 0, nil)
       scan(from: pieces[index].start, to: pieces[index].end, evicting: file) { start, end in
-        let (lines, quotes) = ByteScan.count(10, FieldScanner.quote, from: start, to: end)
-        total = (total.0 + lines, total.1 + quotes)
+        let (lines, quotes, isASCII) = ByteScan.count(10, FieldScanner.quote, from: start, to: end)
+        if validates, !isASCII, total.invalidLine == nil, let line = invalidLine(from: start, to: end) {
+          total.invalidLine = total.lines + line
+        }
+        total.lines += lines
+        total.quotes += quotes
       }
       counts[index] = total
     }
-    var quotes = 0
-    let counted = pieces.indices.map { index in
-      quotes += counts[index].1
-      return TextPiece(start: pieces[index].start, end: pieces[index].end, rowsMax: counts[index].0)
+    var all: Counts = (0, 0, nil)
+    var counted: [TextPiece] = pieces
+    for index in pieces.indices {
+      if all.invalidLine == nil, let line = counts[index].invalidLine { all.invalidLine = all.lines + line }
+      all.lines += counts[index].lines
+      all.quotes += counts[index].quotes
+      counted[index].rowsMax = counts[index].lines
     }
-    return (
-      counted, quotes - (pieces.isEmpty ? 0 : ByteScan.count(10, FieldScanner.quote, from: pieces[0].start, to: body).1)
-    )
+    let first: Int = pieces.isEmpty ? 0 : ByteScan.count(10, FieldScanner.quote, from: pieces[0].start, to: body).1
+    return (counted, all.quotes - first, all.invalidLine)
   }
 }

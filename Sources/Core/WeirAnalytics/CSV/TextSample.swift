@@ -116,7 +116,7 @@ struct TextSample {
       let isLoaded: Bool =
         isShort
         ? format.padsShortRecords && !isSpot && (fields.count > 1 || !fields[0].trimmed.isEmpty)
-        : !format.rejectsRecords || fields[columns.count...].allSatisfy { $0.count == 0 }
+        : !format.rejectsRecords || fields.usedCount <= columns.count
       if isLoaded, header?.end(ofCopyAt: position, limit: scanner.limit) == nil {
         for index in 0..<min(fields.count, columns.count) {
           columns[index].add(format.cleansCells ? format.cleaned(fields[index]) : fields[index])

@@ -34,8 +34,11 @@ package final class ValueRecords {
   private static var apartLength: Int { 1 << 24 - 1 }
   private static var nullCell: Int { -1 << 24 }
 
-  /// Names a number such as `24.000` in a file with semicolons, where the point may stand before thousands.
+  /// Names the skipped lines, and a number such as `24.000` in a file with semicolons, where the point may stand before
+  /// thousands.
   package private(set) var notices: [String] = []
+  /// The offsets of the records of only delimiters.
+  private var emptyOffsets: [Int] = []
 
   private static let singleQuote = UInt8(ascii: "'")
 
@@ -43,7 +46,7 @@ package final class ValueRecords {
   private let hasHeader: Bool?
 
   /// - Parameter delimiter: nil to guess it.
-  /// - Throws: `.value` with the line of a misplaced quote; `.io` for JSON.
+  /// - Throws: `.value` with the line of a misplaced quote or of invalid bytes; `.io` for JSON.
   package init(_ input: TextInput, delimiter: String? = nil, hasHeader: Bool? = nil) throws {
     self.hasHeader = hasHeader
     guard !input.isJSON else { throw KernelError(.io, "'\(input.path)' holds JSON, not CSV; `loadText` reads it") }
@@ -53,13 +56,16 @@ package final class ValueRecords {
     let hasCommas = zip(firstLine, firstLine.dropFirst()).contains { $0 == (44, 39) || $0 == (39, 44) }
     var format = try TextFormat(delimiter: delimiter ?? (hasCommas ? "," : nil))
     // A caller that knows the layout has no titles to skip.
-    if hasHeader != nil { format.hasHeader = false }
+    if hasHeader != nil { format.skippedLines = 0 }
+    format.refusesInvalidBytes = true
+    _ = try input.checkEncoding(format)
+    format.isSheet = input.sheet != nil
     let opening = TextOpening(bytes, format)
     copy = TextPieces.padded(UnsafeBufferPointer(rebasing: bytes.dropFirst(opening.skippedBytes)))
     self.firstLine = opening.skippedLines + 1
     if input.text.file.hasLostBytes { throw DecodedText.shorterError(input.path) }
     guard let base = UnsafePointer(copy.baseAddress) else { return }
-    let scanner = FieldScanner(opening.delimiter, limit: base + copy.count - TextPieces.marginBytes)
+    let scanner = FieldScanner(opening.format, limit: base + copy.count - TextPieces.marginBytes)
     var position = base
     for record in 0... {
       guard position < scanner.limit else { break }
@@ -80,7 +86,12 @@ package final class ValueRecords {
       try BufferPool.checkRoom(rowNumbers: expected)
       cells.reserveCapacity(expected)
     }
-    if opening.delimiter == [UInt8(ascii: ";")] { noteAmbiguousPoint(input.path) }
+    notices = input.sheet?.notices ?? [opening.notice(path: input.path)].compactMap { $0 }
+    if let first = emptyOffsets.first {
+      notices.append(
+        TextFaults.emptyNotice(count: emptyOffsets.count, first: "'\(input.path)', line \(line(atOffset: first))"))
+    }
+    if opening.format.delimiter == [UInt8(ascii: ";")] { noteAmbiguousPoint(input.path) }
   }
 
   deinit { copy.deallocate() }
@@ -105,10 +116,14 @@ package final class ValueRecords {
     firstLine + (UnsafePointer(copy.baseAddress).map { ByteScan.count(10, 0, from: $0, to: $0 + offset).0 } ?? 0)
   }
 
-  /// Whether a cell is a null in a column that holds no strings: it is empty, `NaN`, or a mark such as `NA`.
-  package static func isMissing(_ cell: String) -> Bool {
-    var cell = cell
-    return cell.withUTF8 { $0.count <= 4 && (CellWords.isNullMark($0) || [.empty, .missing].contains(CellKind($0))) }
+  /// The text of a cell for a column that holds no strings, with `24:00:00` as the next midnight.
+  /// - Returns: nil for a null: an empty cell, `NaN`, or a mark such as `NA`.
+  package static func value(of cell: String) -> String? {
+    var copy: String = cell
+    return copy.withUTF8 { bytes -> String? in
+      guard bytes.count <= 4 else { return LooseDate.nextMidnight(bytes).map { ForeignBytes.text($0) } ?? cell }
+      return CellWords.isNullMark(bytes) || [.empty, .missing].contains(CellKind(bytes)) ? nil : cell
+    }
   }
 
   /// Whether a string without quotes would be read as null, or would lose blanks or single quotes.
@@ -121,7 +136,7 @@ package final class ValueRecords {
     for index in cells.indices where bytes(at: index).map(ColumnSample.mayHoldThousands) != false {
       guard var cell = text(at: index), cell.withUTF8(ColumnSample.mayHoldThousands) else { continue }
       let line = line(of: starts.partitionPoint(where: { $0 <= index }) - 1)
-      notices = ["'\(path)', line \(line): the point in '\(cell)' is read as decimal, not as before thousands"]
+      notices.append("'\(path)', line \(line): the point in '\(cell)' is read as decimal, not as before thousands")
       return
     }
   }
@@ -131,7 +146,10 @@ package final class ValueRecords {
     let first = starts[starts.count - 1]
     var end = cells.count
     while end > first, cells[end - 1] == Self.nullCell { end -= 1 }
-    guard end > first else { return cells.removeLast(cells.count - first) }
+    guard end > first else {
+      if cells.count > first + 1 { emptyOffsets.append(offset) }
+      return cells.removeLast(cells.count - first)
+    }
     if header == nil, offsets.isEmpty, case let names = (first..<end).map(text),
       hasHeader ?? ValueRecords.areNames(names.compactMap { $0 })
     {
@@ -158,7 +176,7 @@ package final class ValueRecords {
     at position: inout UnsafePointer<UInt8>, _ base: UnsafePointer<UInt8>, _ scanner: FieldScanner
   ) throws -> Int {
     let singleQuote = Self.singleQuote
-    while position.pointee == 32, !scanner.isDelimiter(position) { position += 1 }
+    position = scanner.skippingBlanks(from: position)
     if position.pointee == singleQuote, let cell = singleQuotedCell(at: &position, base, scanner) { return cell }
     guard let field = scanner.field(at: position) else { throw KernelError.value("a quoted cell is never closed") }
     let isQuoted = field.start != position
@@ -187,7 +205,7 @@ package final class ValueRecords {
     guard end.pointee == Self.singleQuote, end[1] != Self.singleQuote, end - start < Self.apartLength else {
       return Self.singleQuoted(at: &position, scanner).map(keepApart)
     }
-    guard let rest = scanner.field(at: end + 1), rest.trimmed.isEmpty else { return nil }
+    guard case let rest = scanner.plainField(from: end + 1, at: end + 1), rest.trimmed.isEmpty else { return nil }
     position = rest.end
     return (start - base) << 24 | (end - start)
   }
@@ -224,9 +242,9 @@ package final class ValueRecords {
       text.append(isEscape && byte == UInt8(ascii: "n") ? 10 : isEscape && byte == UInt8(ascii: "r") ? 13 : byte)
       position += 1
     }
-    guard position.pointee == singleQuote, let rest = scanner.field(at: position + 1), rest.trimmed.isEmpty else {
-      return nil
-    }
+    guard position.pointee == singleQuote, case let rest = scanner.plainField(from: position + 1, at: position + 1),
+      rest.trimmed.isEmpty
+    else { return nil }
     start = rest.end
     return ForeignBytes.text(text)
   }

@@ -19,11 +19,12 @@ final class SheetText: Sendable {
   init(_ original: MappedFile, path: String, _ format: TextFormat) throws {
     let workbook = try Workbook(original, path: path)
     let sheet: Workbook.Sheet = try workbook.sheet(format.sheet)
-    let cells = SheetCells(workbook, skippedRows: format.skippedLines)
+    let cells = SheetCells(workbook, skippedRows: format.skippedLines ?? 0)
     try workbook.parse(sheet.part, with: cells)
     let location: String = "'\(path)', sheet \(sheet.name.debugDescription)"
     let choice: String = "`sheet` chooses among \(workbook.sheetNames)"
-    let rows = cells.rows.dropFirst(format.hasHeader == false ? 0 : Self.titleCount(cells.rows))
+    let findsTitles: Bool = format.hasHeader != false && format.skippedLines == nil
+    let rows = cells.rows.dropFirst(findsTitles ? Self.titleCount(cells.rows) : 0)
     guard let first = rows.first else { throw KernelError(.io, "\(location) has no values", hint: choice) }
     var notices: [String] = []
     if format.sheet == nil, workbook.sheets.count > 1 { notices.append("\(location) is read; \(choice)") }

@@ -6,9 +6,12 @@ package enum SheetChoice: Sendable {
   case named(String)
   case index(Int)
 
-  /// Returns the names of the sheets of a workbook, and none for a file that is not an archive.
+  /// Returns the names of the sheets of a workbook, and none for any other file.
   package static func names(in bytes: UnsafeRawBufferPointer, path: String) throws -> [String] {
-    ZipArchive.begins(bytes) ? try Workbook(MappedFile(copying: bytes), path: path).sheets.map(\.name) : []
+    guard ZipArchive.begins(bytes), case let file = MappedFile(copying: bytes),
+      try ZipArchive(file, path: path).isDocument
+    else { return [] }
+    return try Workbook(file, path: path).sheets.map(\.name)
   }
 }
 

@@ -77,6 +77,39 @@ package final class ZipArchive {
     )
   }
 
+  /// Whether the archive is an office document, such as a workbook.
+  package var isDocument: Bool {
+    entries.contains {
+      let name: String = $0.name.lowercased()
+      return name == "mimetype" || name.hasSuffix(".rels") || name.hasSuffix("workbook.xml")
+    }
+  }
+
+  /// Unpacks the one file that is neither hidden nor documentation.
+  /// - Throws: `.io` if there is none, or several; and as `read`.
+  func onlyDataFile() throws -> (name: String, file: MappedFile) {
+    let files: [Entry] = entries.filter { entry in
+      let name: String = FilePath.name(of: entry.name).lowercased()
+      return !entry.name.hasSuffix("/") && ![".", "readme", "licen"].contains(where: name.hasPrefix)
+        && ![".pdf", ".md", ".html"].contains(where: name.hasSuffix)
+    }
+    guard files.count == 1 else {
+      let names: [String] = files.prefix(5).map(\.name.debugDescription) + (files.count > 5 ? ["..."] : [])
+      let shown: String = files.isEmpty ? "" : ": " + names.joined(separator: ", ")
+      throw KernelError(
+        .io, "'\(path)' is a zip archive with \(files.count) data files instead of one\(shown)",
+        hint: "unpack the archive, and name the files to read")
+    }
+    var bytes: [UInt8] = []
+    try read(files[0]) { chunk in
+      if bytes.count + chunk.count > bytes.capacity { try BufferPool.checkRoom(bytes: 2 * (bytes.count + chunk.count)) }
+      bytes += chunk
+    }
+    try BufferPool.checkRoom(bytes: bytes.count)
+    if file.hasLostBytes { throw DecodedText.shorterError(path) }
+    return (files[0].name, bytes.withUnsafeBytes { MappedFile(copying: $0) })
+  }
+
   /// Passes the bytes of a file to `sink` in chunks.
   /// - Throws: `.io` for damage, `.range` for a file that unpacks to too many bytes.
   @inline(never)

@@ -67,10 +67,11 @@ package struct FileUnion: Sendable {
     return paths
   }
 
-  /// Names the columns that some files lack; nil if none does.
+  /// Names the columns that some files lack; nil if none does. It is a refusal if a column may have been renamed.
   /// - Parameter supplied: by column, the files whose folders give its value.
   package func warning(supplied: [Int: Set<String>] = [:]) -> TextWarning? {
     guard files.count > 1 else { return nil }
+    if let refusal = renaming(supplied: supplied) { return refusal }
     var groups: [(files: String, names: [String])] = []
     var count: Int = 0
     for (index, name) in names.enumerated() {
@@ -88,7 +89,28 @@ package struct FileUnion: Sendable {
     if count > Self.shownColumnsMax { texts.append("and \(count - Self.shownColumnsMax) more") }
     return TextWarning(
       kind: .changedColumns, text: "some files lack columns, which are null there: " + texts.joined(separator: "; "),
-      hint: "columns are matched by name, so check that none was renamed")
+      hint: "columns are matched by name")
+  }
+
+  /// The refusal for two files that each lack a column of the other.
+  private func renaming(supplied: [Int: Set<String>]) -> TextWarning? {
+    var layouts: [(path: String, lacking: Set<Int>)] = []
+    for file in files where file.hasRows {
+      let lacking = Set(names.indices.filter { file.index(of: $0) == nil && supplied[$0]?.contains(file.path) != true })
+      guard !layouts.contains(where: { $0.lacking == lacking }) else { continue }
+      for other in layouts {
+        guard let old = lacking.subtracting(other.lacking).min(), let new = other.lacking.subtracting(lacking).min()
+        else { continue }
+        return TextWarning(
+          kind: .changedColumns,
+          text: "a column may have been renamed: only '\(other.path)' has `\(names[old])`, and only '\(file.path)' has "
+            + "`\(names[new])`",
+          hint: "read the files apart, rename the column if it is the same, and unite them with "
+            + "`unionAll([a, b], false, true)`", isRefused: true)
+      }
+      layouts.append((file.path, lacking))
+    }
+    return nil
   }
 
   /// The warning for a column that has instants in one file, and wall clocks in another.

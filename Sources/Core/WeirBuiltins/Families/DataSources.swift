@@ -52,7 +52,7 @@ extension StandardCatalog {
     },
     Builtin(
       "textChunkDS(filename, chunkSize, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], "
-        + "[arrayMarker], [sheet], [nullPadding], [nullValues], [trim=false])"
+        + "[arrayMarker], [sheet], [nullPadding], [nullValues], [trim], [keepEmptyRows=false], [encoding])"
     ) { call in
       let size = try call.int(1)
       guard (1...2048).contains(size) else { throw call.invalid(1, "must be 1 to 2048 MB, got \(size)") }
@@ -223,7 +223,6 @@ private enum TextPartSource {
           let host = call.session.host
           let part = parts[try call.int(1)]
           let loaded = try TextLoader.load([TextLoader(part, on: host.disk, threads: host.threads)], [columns])
-          try loaded.faults.requireTimes()
           try TextArguments.report([], loaded.faults, call)
           return .table(try Table(names: loaded.names, columns: loaded.columns))
         }

@@ -41,7 +41,8 @@ extension StandardCatalog {
     },
     Builtin(
       "loadTextEx(dbHandle, [tableName], [partitionColumns], [filename], [delimiter], [schema], [skipRows=0], [transform], [sortColumns], [atomic=false], [arrayDelimiter], "
-        + "[containHeader], [arrayMarker], [sheet], [nullPadding], [mutable rejects], [nullValues], [trim=false])"
+        + "[containHeader], [arrayMarker], [sheet], [nullPadding], [mutable rejects], [nullValues], [trim], "
+        + "[keepEmptyRows=false], [encoding], [recordPath])"
     ) { call in
       try DatabaseLoading.text(call)
     },

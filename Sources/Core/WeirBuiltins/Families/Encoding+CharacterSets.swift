@@ -48,20 +48,14 @@ struct CharacterSet {
   private func convert(_ texts: Vector, to target: CharacterSet) throws -> Vector {
     let decoder = name == "UTF-8" ? nil : CharacterConverter(from: name, to: "UTF-8")
     let encoder = target.name == "UTF-8" ? nil : CharacterConverter(from: "UTF-8", to: target.name)
-    let convertedLead = decoder.flatMap(CharacterSet.convertedLead)
-    let ownEncoder = convertedLead == nil ? nil : CharacterConverter(from: "UTF-8", to: name)
     let keepsPrintable =
       texts.count > 16 && [decoder, encoder].allSatisfy { $0.map(CharacterSet.keepsPrintable) ?? true }
     var text: [UInt8] = []
     return try TextRows.strings(texts, keepsType: texts.type == .symbol) { bytes, result in
       if keepsPrintable, bytes.allSatisfy(CharacterSet.printable.contains) { return result += bytes }
       guard let decoder else { return try CharacterSet.append(bytes, encoder, target, to: &result) }
-      if let convertedLead, let ownEncoder, CharacterSet.isConverted(bytes, lead: convertedLead) {
-        text = CharacterSet.recovered(Array(bytes), ownEncoder, decoder)
-      } else {
-        text.removeAll(keepingCapacity: true)
-        CodePageText.appendUTF8(of: bytes, decoder, to: &text)
-      }
+      text.removeAll(keepingCapacity: true)
+      DecodedText.appendUTF8(of: bytes, decoder, to: &text)
       try text.withUnsafeBufferPointer { try CharacterSet.append($0, encoder, target, to: &result) }
     }
   }
@@ -70,39 +64,9 @@ struct CharacterSet {
   private static var printable: Range<UInt8> { 32..<127 }
 
   private static func keepsPrintable(_ converter: CharacterConverter) -> Bool {
-    whole(Array(printable), converter) == Array(printable)
-  }
-
-  /// Whether a text that is said to be in this set is UTF-8 already, because `loadText` has converted its file: it is
-  /// valid UTF-8 with a byte from `lead` on, or with three characters of Latin-1.
-  private static func isConverted(_ bytes: TextBytes, lead: UInt8) -> Bool {
-    (bytes.contains { $0 >= lead } || bytes.count { $0 & 0xFE == 0xC2 } >= 3)
-      && String(validating: bytes, as: UTF8.self) != nil
-  }
-
-  /// The least byte that shows a text to be converted. In a double-byte set, two bytes are often UTF-8 by chance.
-  /// - Returns: nil for a set that does not contain ASCII, such as UTF-16.
-  private static func convertedLead(_ decoder: CharacterConverter) -> UInt8? {
-    guard whole([0x61], decoder) == [0x61] else { return nil }
-    return whole([0xE1], decoder) == nil ? 0xE0 : 0x80
-  }
-
-  /// A text that `loadText` has converted. When the set lacks its characters, the guess was wrong and is undone.
-  private static func recovered(
-    _ text: [UInt8], _ encoder: CharacterConverter, _ decoder: CharacterConverter
-  ) -> [UInt8] {
-    guard whole(text, encoder) == nil else { return text }
-    for guess in CodePageText.guessable {
-      guard let original = CharacterConverter(from: "UTF-8", to: guess).flatMap({ whole(text, $0) }) else { continue }
-      return whole(original, decoder) ?? text
-    }
-    return text
-  }
-
-  /// Nil unless all bytes can be converted.
-  private static func whole(_ bytes: [UInt8], _ converter: CharacterConverter) -> [UInt8]? {
     var result: [UInt8] = []
-    return bytes.withUnsafeBufferPointer { converter.convert($0, into: &result) } == bytes.count ? result : nil
+    _ = Array(printable).withUnsafeBufferPointer { converter.convert($0, into: &result) }
+    return result.elementsEqual(printable)
   }
 
   /// - Parameter encoder: nil for UTF-8.

@@ -9,14 +9,16 @@ extension StandardCatalog {
   static let textFiles: [Builtin] = [
     Builtin(
       "loadText(filename, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], [arrayMarker], [encoding], "
-        + "[sheet], [nullPadding], [mutable rejects], [nullValues], [trim=false])",
+        + "[sheet], [nullPadding], [mutable rejects], [nullValues], [trim], [keepEmptyRows=false], [recordPath])",
       aliases: ["ploadText"]
     ) { call in
       try naming(call.name) {
         .table(try TextArguments.table(call, .loadText))
       }
     }.reading(.storedData),
-    Builtin("extractTextSchema(filename, [delimiter], [skipRows=0], [sheet], [nullValues], [trim=false])") { call in
+    Builtin(
+      "extractTextSchema(filename, [delimiter], [skipRows=0], [sheet], [nullValues], [trim], [encoding], [recordPath])"
+    ) { call in
       try naming(call.name) {
         let (names, types) = try TextArguments.schema(call, .extractTextSchema)
         return .table(try Table(names: ["name", "type"], columns: [try StringVector(names), try StringVector(types)]))
@@ -45,7 +47,7 @@ extension StandardCatalog {
         if writer.writesSQLValues, try isSpreadsheet || !bom.isEmpty || call.string(2, default: ",") != "," {
           throw call.invalid(8, "cannot be combined with `delimiter`, `bom` or `spreadsheet`")
         }
-        try TextArguments.checkDestination(try call.string(1), of: &writer, names: names, call)
+        try TextArguments.checkDestination(try call.string(1), of: &writer, names: names, columns.count, call)
         let file: DataFile = try call.session.dataFile(try call.string(1))
         try writer.write(
           names: try call.bool(4, default: true) ? names : nil, to: file.path, on: file.disk,
@@ -71,26 +73,28 @@ enum TextArguments {
     var arrayDelimiter: Int?
     var header: Int?
     var arrayMarker: Int?
-    var encoding: Int?
+    var encoding: Int
     var sheet: Int
     var nullPadding: Int?
     var rejects: Int?
     /// `trim` is the next argument.
     var nullValues: Int
     var trim: Int { nullValues + 1 }
-    /// Whether the rows go to a database, where a column of nulls is not easily replaced.
+    var keepEmptyRows: Int?
+    var recordPath: Int?
+    /// Whether the rows go to a database.
     var isStored = false
 
     static let loadText = Places(
       schema: 2, skipRows: 3, arrayDelimiter: 4, header: 5, arrayMarker: 6, encoding: 7, sheet: 8, nullPadding: 9,
-      rejects: 10, nullValues: 11)
-    static let extractTextSchema = Places(skipRows: 2, sheet: 3, nullValues: 4)
+      rejects: 10, nullValues: 11, keepEmptyRows: 13, recordPath: 14)
+    static let extractTextSchema = Places(skipRows: 2, encoding: 6, sheet: 3, nullValues: 4, recordPath: 7)
     static let textChunkDS = Places(
-      delimiter: 2, schema: 3, skipRows: 4, arrayDelimiter: 5, header: 6, arrayMarker: 7, sheet: 8, nullPadding: 9,
-      nullValues: 10)
+      delimiter: 2, schema: 3, skipRows: 4, arrayDelimiter: 5, header: 6, arrayMarker: 7, encoding: 13, sheet: 8,
+      nullPadding: 9, nullValues: 10, keepEmptyRows: 12)
     static let loadTextEx = Places(
-      path: 3, delimiter: 4, schema: 5, skipRows: 6, arrayDelimiter: 10, header: 11, arrayMarker: 12, sheet: 13,
-      nullPadding: 14, rejects: 15, nullValues: 16, isStored: true)
+      path: 3, delimiter: 4, schema: 5, skipRows: 6, arrayDelimiter: 10, header: 11, arrayMarker: 12, encoding: 19,
+      sheet: 13, nullPadding: 14, rejects: 15, nullValues: 16, keepEmptyRows: 18, recordPath: 20, isStored: true)
   }
 
   /// The records of a file, or of all files that a pattern such as `*.csv` stands for.
@@ -100,7 +104,6 @@ enum TextArguments {
     if try areJSON(inputs, call, places) { return try jsonTable(inputs, call, places) }
     let (loaders, described) = try describe(inputs, call, places, for: target)
     let (names, columns, read, faults) = try TextLoader.load(loaders, described)
-    if places.isStored { try faults.requireTimes() }
     call.session.site.notifyOnce(TextLoader.notices(loaders, read))
     try report(TextLoader.warnings(loaders, read), faults, call)
     try store(faults.rejects, call, places)
@@ -156,7 +159,7 @@ enum TextArguments {
       return (rows.names, types)
     }
     let loaders = try loaders(inputs, call, places)
-    let columns: [TextColumn] = try union(of: loaders, call).columns
+    let columns: [TextColumn] = try union(of: loaders, call) { _ in true }.columns
     call.session.site.notifyOnce(TextLoader.notices(loaders, columns))
     try report(TextLoader.warnings(loaders, columns), nil, call)
     return (columns.map(\.name), columns.map(\.type.name))
@@ -164,6 +167,7 @@ enum TextArguments {
 
   /// Lines of JSON are records of strings for those who give a delimiter, or a schema that names none of their keys.
   static func areJSON(_ inputs: [TextInput], _ call: borrowing Call, _ places: Places) throws -> Bool {
+    if let place = places.recordPath, call.isGiven(place) { return true }
     guard try call.string(places.delimiter, default: "").isEmpty else { return false }
     // With `arrayMarker`, brackets enclose the cells of array vectors.
     if inputs[0].isJSONArrays { return places.arrayMarker.map { !call.has($0) || call[$0].isVoid } ?? true }
@@ -189,7 +193,11 @@ enum TextArguments {
       hasHeader = try call.bool(place, default: false)
     }
     if let schema { try call.checkDatePatterns(in: schema) }
-    let (table, notices) = try JSONFiles.table(inputs, schema: schema, hasHeader: hasHeader, call)
+    let format: TextFormat = try format(call, places)
+    try report(try inputs.compactMap { try $0.checkEncoding(format) }, nil, call)
+    var path: RecordPath?
+    if let place = places.recordPath { path = try RecordPath(call, place) }
+    let (table, notices) = try JSONFiles.table(inputs, at: path, schema: schema, hasHeader: hasHeader, call)
     call.session.site.notifyOnce(notices)
     return table
   }
@@ -221,13 +229,17 @@ enum TextArguments {
     try call.checkDatePatterns(in: table)
     let schema: Schema = try Schema(table.snapshot)
     let names: [String] = schema.names
-    guard schema.places == nil else { return try loaders.map { try columns(schema, at: nil, of: $0.cellCount) } }
+    if let cells = schema.places {
+      let last: Int = cells.isEmpty ? 0 : Int(clamping: try cells.cell(at: cells.count - 1).asInt64())
+      for index in loaders.indices { loaders[index].expect(cellCount: last &+ 1) }
+      return try loaders.map { try columns(schema, at: nil, of: $0.cellCount) }
+    }
     for index in loaders.indices { try loaders[index].expect(names) }
     if loaders.allSatisfy({ $0.cellCount == names.count }) {
       try warnOfOtherNames(names, in: loaders, call)
       return try loaders.map { try columns(schema, at: reordered(names, $0), of: names.count) }
     }
-    let union: ColumnUnion = try union(of: loaders, call)
+    let union: ColumnUnion = try union(of: loaders, call) { $0.count == names.count }
     var all: [TextColumn] = union.columns
     let given: [TextColumn] = try columns(schema, at: try indices(of: names, in: union), of: all.count)
     if given.count == all.count { return union.locating(given) }
@@ -253,9 +265,14 @@ enum TextArguments {
       subject: other.path)
   }
 
-  private static func union(of loaders: [TextLoader], _ call: borrowing Call) throws -> ColumnUnion {
+  /// - Parameter areNamed: whether the caller names all these columns, and so knows that some files lack them.
+  private static func union(
+    of loaders: [TextLoader], _ call: borrowing Call, areNamed: ([String]) -> Bool = { _ in false }
+  ) throws -> ColumnUnion {
     let union: ColumnUnion = try ColumnUnion(loaders)
-    try report([union.files.warning()].compactMap { $0 } + union.zoneWarnings, nil, call)
+    var warning: TextWarning? = union.files.warning()
+    if areNamed(union.names) { warning?.isRefused = false }
+    try report([warning].compactMap { $0 } + union.zoneWarnings, nil, call)
     return union
   }
 
@@ -279,13 +296,9 @@ enum TextArguments {
       guard !paths.isEmpty else { throw KernelError(.io, "no file matches '\(file.path)'") }
       return paths.map { DataFile($0, on: file.disk) }
     }
-    var encoding: String?
-    if let place = places.encoding, call.has(place), !call[place].isVoid {
-      encoding = try CharacterSet(call, place).name
-    }
     let format: TextFormat = try format(call, places)
     let all: [TextInput] = try files.map {
-      try TextInput(try $0.map(), path: $0.path, encoding: encoding, format: format)
+      try TextInput(try $0.map(), path: $0.path, format: format)
     }
     // Without a header, `""` is a row.
     let filled: [TextInput] = all.filter { format.hasHeader == false ? !$0.isWhitespace : !$0.isBlank }
@@ -307,10 +320,15 @@ enum TextArguments {
     let delimiter = try call.string(places.delimiter, default: "")
     var format = try TextFormat(delimiter: delimiter.isEmpty ? nil : delimiter)
     format.zone = call.session.timeSeriesZone
-    format.skippedLines = try call.int(places.skipRows, default: 0)
-    guard (0...1024).contains(format.skippedLines) else {
-      throw call.invalid(places.skipRows, "must be 0 to 1024, got \(format.skippedLines)")
+    if call.isGiven(places.skipRows) {
+      let count: Int = try call.int(places.skipRows, default: 0)
+      guard (0...1024).contains(count) else { throw call.invalid(places.skipRows, "must be 0 to 1024, got \(count)") }
+      format.skippedLines = count
     }
+    format.encoding = call.session.site.settings.configuration.defaultEncoding
+    if call.isGiven(places.encoding) { format.encoding = try CharacterSet(call, places.encoding).name }
+    format.refusesInvalidBytes = call.session.refusesInvalidBytes
+    if let place = places.keepEmptyRows { format.keepsEmptyRecords = try call.bool(place, default: false) }
     if let place = places.header, call.isGiven(place) { format.hasHeader = try call.bool(place, default: true) }
     if call.isGiven(places.sheet) {
       format.sheet = try call[places.sheet].stringValue.map(SheetChoice.named) ?? .index(call.int(places.sheet))
@@ -318,7 +336,7 @@ enum TextArguments {
     format.nullPadding = nil
     if let place = places.nullPadding, call.isGiven(place) { format.nullPadding = try call.bool(place, default: true) }
     if let place = places.rejects { format.rejectsRecords = call.isGiven(place) }
-    format.trimsCells = try call.bool(places.trim, default: false)
+    if call.isGiven(places.trim) { format.trimsCells = try call.bool(places.trim, default: false) }
     if call.isGiven(places.nullValues) {
       let marks: Vector = try call.vectorOrScalar(places.nullValues)
       format.nullMarks = try (0..<marks.count).map { index in

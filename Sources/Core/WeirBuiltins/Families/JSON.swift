@@ -21,7 +21,7 @@ extension StandardCatalog {
       return try naming(call.name) { try TypedJSON.value(try JSONParser.document(text)) }
     },
     Builtin("jsonExtract(json, location, type)", body: jsonExtract).takingRowByRow(0),
-    Builtin("parseJsonTable(json, [schema], [keyCaseSensitive=true])", body: jsonTable).onRows(.moving),
+    Builtin("parseJsonTable(json, [schema], [keyCaseSensitive=true], [recordPath])", body: jsonTable).onRows(.moving),
   ]
 
   // MARK: jsonExtract
@@ -58,9 +58,13 @@ extension StandardCatalog {
   // MARK: parseJsonTable
 
   private static func jsonTable(_ call: borrowing Call) throws -> Cell {
-    let texts = try call[0].vector as? StringVector ?? StringVector(try call.strings(0))
+    var texts = try call[0].vector as? StringVector ?? StringVector(try call.strings(0))
     let isExact = try call.bool(2, default: true)
     return try naming(call.name) {
+      if let path = try RecordPath(call, 3) {
+        let documents: [JSONValue] = try call.strings(0).filter { !$0.isEmpty }.map { try JSONParser.document($0) }
+        texts = try StringVector(try documents.map { StandardJSON.text(of: .array(try path.records(in: $0))) })
+      }
       let messages = JSONMessages(
         texts, isExact: isExact, call.session.host.threads, notObjects: call.invalid(0, "must hold JSON objects"))
       let schema = call.has(1) && !call[1].isVoid ? try call.table(1) : nil

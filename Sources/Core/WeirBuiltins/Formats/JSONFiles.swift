@@ -8,18 +8,26 @@ enum JSONFiles {
   /// A row for each object or array. Without a schema there is a column for each key or position, and strings that are
   /// all dates or timestamps get a temporal type.
   /// - Parameters:
+  ///   - path: leads to the records in each document.
   ///   - schema: gives the types. It selects the keys of objects by name, and names the elements of arrays.
   ///   - hasHeader: whether the first of the rows that are arrays has the names of the columns.
   ///   - call: timestamps with an offset become the wall clock of its session's zone, or UTC without one.
   static func table(
-    _ inputs: [TextInput], schema: Table?, hasHeader: Bool, _ call: borrowing Call
+    _ inputs: [TextInput], at path: RecordPath?, schema: Table?, hasHeader: Bool, _ call: borrowing Call
   ) throws -> (table: Table, notices: [String]) {
     let zone = call.session.timeSeriesZone
-    var notices = inputs.flatMap { $0.notices() }
-    let files: [[[JSONValue.Member]]] = try inputs.map {
-      try $0.isJSONArrays
-        ? JSONFiles.arrays(of: $0, schema: schema, hasHeader: hasHeader)
-        : JSONFiles.objects(of: $0, schema: schema, notices: &notices)
+    var notices: [String] = []
+    let files: [[[JSONValue.Member]]] = try inputs.map { input in
+      let documents: [JSONValue] = try input.jsonDocuments()
+      let records: [JSONValue]?
+      do { records = try path.map { path in try documents.flatMap(path.records) } } catch let error as KernelError {
+        throw error.prefixed("'\(input.path)': ")
+      }
+      guard records.map({ $0.first?.elements != nil }) ?? input.isJSONArrays else {
+        return try Self.objects(records ?? Self.records(of: documents, input, schema: schema, notices: &notices), input)
+      }
+      let rows: [[JSONValue]] = try Self.rows(of: records ?? documents, input, isUnwrapped: records != nil)
+      return try arrays(rows[...], of: input, schema: schema, hasHeader: hasHeader)
     }
     let objects: [[JSONValue.Member]] = Array(files.joined())
     func location(of row: Int) -> String {
@@ -89,26 +97,34 @@ enum JSONFiles {
     return union
   }
 
-  private static func objects(
-    of input: TextInput, schema: Table?, notices: inout [String]
-  ) throws -> [[JSONValue.Member]] {
-    var documents = try input.jsonDocuments()
-    if documents.count == 1, case .object(let members) = documents[0], !input.hasEnding("jsonl"),
-      !input.hasEnding("ndjson")
-    {
-      if let rows = rows(ofColumns: members) { return rows }
-      if let rows = documents[0].member("data")?.elements,
-        rows.allSatisfy({ if case .object = $0 { true } else { false } }),
-        !rows.isEmpty, try schema.map({ try JSONColumn.read($0) })?.contains(where: { $0.name == "data" }) != true
+  /// The values that should be objects, where no path names them.
+  private static func records(
+    of documents: [JSONValue], _ input: TextInput, schema: Table?, notices: inout [String]
+  ) throws -> [JSONValue] {
+    let records: [JSONValue] = documents.flatMap { $0.elements ?? [$0] }
+    guard documents.count == 1, !input.hasEnding("jsonl"), !input.hasEnding("ndjson") else { return records }
+    if let members = documents[0].members {
+      if let rows = rows(ofColumns: members) { return rows.map(JSONValue.object) }
+      if let rows = documents[0].member("data")?.elements, rows.allSatisfy({ $0.members != nil }), !rows.isEmpty,
+        try schema.map({ try JSONColumn.read($0) })?.contains(where: { $0.name == "data" }) != true
       {
-        documents = rows
         if members.count > 1 {
           notices.append("'\(input.path)': the rows are those of `data`; other keys are left out")
         }
+        return rows
       }
     }
-    return try documents.flatMap { $0.elements ?? [$0] }.enumerated().map { index, value in
-      guard case .object(let members) = value else {
+    let isAnswer: Bool = records.count == 1 || records.count == 2 && records[1].members == nil
+    guard isAnswer, let path = RecordPath.longest(in: documents[0]) else { return records }
+    let advice: String = "to read the records inside it, pass `\(path.argument)` to `loadText`"
+    guard records.count == 1 else { throw KernelError(.value, "'\(input.path)' is no array of objects", hint: advice) }
+    if notices.count < 8 { notices.append("'\(input.path)' is read as one row; \(advice)") }
+    return records
+  }
+
+  private static func objects(_ records: [JSONValue], _ input: TextInput) throws -> [[JSONValue.Member]] {
+    try records.enumerated().map { index, value in
+      guard let members = value.members else {
         throw KernelError.value("'\(input.path)': the value \(index + 1) is not a JSON object")
       }
       return members
@@ -133,8 +149,10 @@ enum JSONFiles {
   }
 
   /// Rows that are arrays, with the names of the columns as keys.
-  private static func arrays(of input: TextInput, schema: Table?, hasHeader: Bool) throws -> [[JSONValue.Member]] {
-    var rows = try JSONFiles.rows(of: input)[...]
+  private static func arrays(
+    _ all: ArraySlice<[JSONValue]>, of input: TextInput, schema: Table?, hasHeader: Bool
+  ) throws -> [[JSONValue.Member]] {
+    var rows: ArraySlice<[JSONValue]> = all
     let header = hasHeader ? rows.popFirst()?.map { $0.text ?? $0.number ?? "" } : nil
     let width = rows.map(\.count).max() ?? 0
     let names =
@@ -144,9 +162,12 @@ enum JSONFiles {
   }
 
   /// The elements of each row. A file that is one array has a row for each element, unless it is named as JSON Lines.
-  private static func rows(of input: TextInput) throws -> [[JSONValue]] {
-    var values = try input.jsonDocuments()
-    if values.count == 1, !input.hasEnding("jsonl"), !input.hasEnding("ndjson"), let elements = values[0].elements {
+  /// - Parameter isUnwrapped: whether the documents are the rows already.
+  private static func rows(of documents: [JSONValue], _ input: TextInput, isUnwrapped: Bool) throws -> [[JSONValue]] {
+    var values: [JSONValue] = documents
+    if values.count == 1, !isUnwrapped, !input.hasEnding("jsonl"), !input.hasEnding("ndjson"),
+      let elements = values[0].elements
+    {
       if elements.allSatisfy({ $0.elements == nil }) { return elements.map { [$0] } }
       values = elements
     }

@@ -8,14 +8,15 @@ extension TextArguments {
   /// - Throws: for a cell with digits that does not fit its column.
   @inline(never)
   static func report(_ warnings: [TextWarning], _ faults: TextFaults? = nil, _ call: borrowing Call) throws {
-    for loss in faults?.losses ?? [] where loss.isRefused {
-      // That error suggests a format.
-      try faults?.requireTimes()
-      try loss.throwIfRefused()
+    for loss in faults?.losses ?? [] { try loss.throwIfRefused() }
+    for warning in warnings + [faults?.padding].compactMap({ $0 }) {
+      if warning.isRefused {
+        try call.refuse(warning.kind, warning.text, spelling: warning.hint)
+      } else {
+        try call.warn(warning.kind, warning.text, hint: warning.hint, subject: warning.text)
+      }
     }
-    for warning in warnings + (faults?.warnings ?? []) {
-      try call.warn(warning.kind, warning.text, hint: warning.hint, subject: warning.text)
-    }
+    call.session.site.notifyOnce(faults?.notices ?? [])
     for loss in faults?.losses ?? [] { try call.report(loss) }
   }
 
@@ -46,23 +47,47 @@ extension TextArguments {
     if !rejects.isEmpty { try table.append(columns) }
   }
 
-  /// Warns when `saveText` writes CSV under the name of JSON, or appends columns in another order than the header's.
+  /// Refuses CSV under the name of JSON, and rows that do not fit the header of the file that they are appended to.
+  /// - Parameter columnCount: counts where there are no names.
   static func checkDestination(
-    _ path: String, of writer: inout TextWriter, names: [String]?, _ call: borrowing Call
+    _ path: String, of writer: inout TextWriter, names: [String]?, _ columnCount: Int, _ call: borrowing Call
   ) throws {
-    guard let names else { return }
-    let name: String = path.lowercased()
-    if [".json", ".jsonl", ".ndjson"].contains(where: { name.hasSuffix($0) || name.hasSuffix($0 + ".gz") }),
-      try names.count > 1 || call.bool(4, default: true)
+    let (name, hasHeader): (String, Bool) = (path.lowercased(), try call.bool(4, default: true))
+    if let names, names.count > 1 || hasHeader,
+      [".json", ".jsonl", ".ndjson"].contains(where: { name.hasSuffix($0) || name.hasSuffix($0 + ".gz") })
     {
-      try call.warn(
-        .fileFormat, "'\(path)' gets CSV, not JSON",
-        hint: "write JSON with `saveTextFile(toStdJson(t), path)`, or with `weir --mode json`")
+      try call.refuse(
+        .fileFormat, "'\(path)' would get CSV, not JSON",
+        spelling: "write JSON with `saveTextFile(toStdJson(t), path)`, or name the file .csv")
     }
+    // The single quotes of SQL values may hide delimiters.
+    guard !writer.writesSQLValues else { return }
+    let count: Int = names?.count ?? columnCount
     writer.checkHeader = { [session = call.session, span = call.span] header in
-      guard header != names else { return }
-      try session.checkColumnOrder(
-        names.map { ColumnNames.legal($0) }, into: header.map { ColumnNames.legal($0) }, at: span)
+      guard header != names, !header.isEmpty else { return }
+      // An empty last cell is a null in a row, and no column in a header.
+      let used: Int = (header.lastIndex { !$0.isEmpty } ?? -1) + 1
+      let isHeader: Bool = names?.contains(header[0]) == true && names?.last != "col\(count - 1)"
+      let width: Int = isHeader ? used : min(max(count, used), header.count)
+      guard width == count else {
+        return try session.refuse(
+          .changedColumns, at: span, "the rows have \(count) columns, but '\(path)' has \(width)",
+          spelling: "select the columns of the file and pass its `delimiter`, or write a new file")
+      }
+      guard let names else { return }
+      let own: [String] = names.map { ColumnNames.legal($0).lowercased() }
+      let stored: [String] = ColumnNames.unique(header.prefix(count).map { ColumnNames.legal($0) }, separator: "_")
+      try session.checkColumnOrder(names.map { ColumnNames.legal($0) }, into: stored, at: span)
+      // A first line that shares no name with the rows may be a row itself.
+      let others: [Int] = own.indices.filter {
+        own[$0] != stored[$0].lowercased() && !["", names[$0], "'" + names[$0]].contains(header[$0])
+      }
+      guard hasHeader, let index = others.first, zip(own, stored).contains(where: { $0 == $1.lowercased() }) else {
+        return
+      }
+      try session.refuse(
+        .changedColumns, at: span, "the column `\(names[index])` would go below `\(stored[index])` in '\(path)'",
+        spelling: "name it as the header does, or pass `header=false` to append by position")
     }
   }
 }

@@ -62,7 +62,7 @@ extension Function {
   package var firstOwnParameter: Int? {
     let added = [
       "loadText": "encoding", "saveText": "spreadsheet", "subscribeTable": "changes", "loadTextEx": "sheet",
-      "textChunkDS": "sheet", "extractTextSchema": "sheet",
+      "textChunkDS": "sheet", "extractTextSchema": "sheet", "parseJsonTable": "recordPath",
     ]
     return self is BuiltinFunction ? added[name].flatMap { parameters.index(of: $0) } : nil
   }

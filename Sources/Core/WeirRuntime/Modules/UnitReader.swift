@@ -84,8 +84,21 @@ package struct UnitReader {
       self.options = options
     }
 
+    /// Invalid bytes stay in the text, so that `toUTF8` can convert its strings.
+    private func noteInvalidBytes(in source: SourceText) {
+      guard let offset = source.bytes.withUnsafeBufferPointer({ ForeignBytes.firstEscape($0, from: 0) }),
+        session.modules.analysis == nil, !StoredWork.isUnderWay, !session.silences(.invalidBytes, at: .none)
+      else { return }
+      let line: Int = source.position(of: UInt32(clamping: offset)).line
+      session.site.notifyOnce([
+        "'\(source.name)', line \(line): the text is not valid UTF-8, and its bytes are kept unchanged; "
+          + "change the file's encoding, as with `iconv -f gbk -t utf-8`"
+      ])
+    }
+
     /// - Parameter files: the files that include each other down to this one.
     mutating func read(_ source: SourceText, within files: [String], takesParameters: Bool = false) -> [Statement] {
+      noteInvalidBytes(in: source)
       var options = options
       options.takesParameters = takesParameters
       let parsed = parseUnit(source, options: options)

@@ -141,6 +141,8 @@ package final class SessionContext: TableReader {
   package internal(set) var statement: StatementScope?
   /// The URL of the innermost `holdingFile`, with the rules under which it was opened.
   var heldFile: (name: String, isRemote: Bool, file: DataFile)?
+  /// Whether `loadText` reads for a query or for the console, where invalid bytes are an error.
+  package var refusesInvalidBytes: Bool = false
   /// The columns of files that the running query reads with wider types.
   package let widenedColumns: WidenedColumns = WidenedColumns()
   /// Nil unless a statement runs in parts.

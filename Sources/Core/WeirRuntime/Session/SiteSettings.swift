@@ -105,6 +105,8 @@ package struct Configuration: Sendable {
   package private(set) var nullsJoin = false
   /// Whether a day after the last year of a trading calendar is an error: `strictTradingCalendars`.
   package private(set) var hasStrictCalendars = false
+  /// The setting `defaultEncoding`; nil for UTF-8.
+  package var defaultEncoding: String? { values["defaultEncoding"] }
   /// The setting `verifyParquetChecksums`.
   package private(set) var verifiesParquetChecksums: Bool = true
   /// Whether statements are refused that the vendor's server would refuse: `portable`, or the option `--portable`.
@@ -204,6 +206,10 @@ package struct Configuration: Sendable {
       case "enableNullSafeJoin": nullsJoin = try flag()
       case "strictTradingCalendars": hasStrictCalendars = try flag()
       case "verifyParquetChecksums": verifiesParquetChecksums = try flag()
+      case "defaultEncoding":
+        guard !value.isEmpty, !value.contains("/"), CharacterConverter(from: value, to: "UTF-8") != nil else {
+          throw KernelError.value(place + "defaultEncoding is a name that `iconv -l` lists, got `\(value)`")
+        }
       case "decimalRoundingMode":
         guard value == "round" || value == "trunc" else {
           throw KernelError.value(place + "decimalRoundingMode is round or trunc, got `\(value)`")

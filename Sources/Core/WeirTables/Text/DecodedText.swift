@@ -2,15 +2,15 @@ import WeirHost
 
 /// The text of a user's file as UTF-8. Scripts, modules, tests, settings, JSON and CSV are all decoded here.
 ///
-/// The steps are: gzip, UTF-16 or UTF-32, the byte order mark, a code page (`CodePageText`), line ends. A file that
-/// needs none of them stays mapped.
+/// The steps are: gzip, the byte order mark or else the given encoding, line ends. A file that needs none of them stays
+/// mapped.
 package struct DecodedText: Sendable {
-  /// UTF-8, but for bytes that no character set explains. Lines end with LF or CR LF.
+  /// UTF-8, but for invalid bytes, which stay unchanged. Lines end with LF or CR LF.
   package private(set) var file: MappedFile
   /// The offset of the text in `file`, after a byte order mark.
   package private(set) var start = 0
-  /// The code page that the text was converted from, when it was guessed.
-  package private(set) var guessedCodePage: String?
+  /// The encoding in which the file was read.
+  package private(set) var encoding: String = "UTF-8"
 
   package static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
   /// The number of bytes from which the line ends are guessed.
@@ -20,21 +20,25 @@ package struct DecodedText: Sendable {
 
   /// - Parameters:
   ///   - path: for errors.
-  ///   - encoding: a name that `iconv` knows; nil to guess. A byte order mark takes precedence.
-  /// - Throws: `.io` for damaged gzip or UTF-16, and for a code page that the system has no table for.
+  ///   - encoding: a name that `iconv` knows; nil for UTF-8. A byte order mark takes precedence.
+  /// - Throws: `.io` for damaged gzip or UTF-16, and for an encoding that the system has no table for.
   package init(_ original: MappedFile, path: String, encoding: String? = nil) throws {
     original.watch()
     file = original
     if GzipStream.isCompressed(bytes) { replace(with: try decompressed(path)) }
     if let unit = CodeUnit(of: bytes) {
       replace(with: try unit.utf8(of: bytes, path: path))
-    } else if !bytes.starts(with: DecodedText.byteOrderMark) {
-      guessedCodePage = encoding == nil ? CodePageText.guess(bytes) : nil
-      // Files that are called GB2312 often have characters of GBK. GB18030 contains both.
-      let given = encoding?.uppercased() == "GB2312" ? CodePageModel.simplifiedChinese.rawValue : encoding
-      if let name = given ?? guessedCodePage, !["UTF-8", "UTF8"].contains(name.uppercased()) {
-        replace(with: try CodePageText.utf8(of: bytes, in: name, path: path))
+    } else if let encoding, !["UTF-8", "UTF8"].contains(encoding.uppercased()),
+      !bytes.starts(with: DecodedText.byteOrderMark)
+    {
+      guard let converter = CharacterConverter(from: encoding, to: "UTF-8") else {
+        throw KernelError(.io, "cannot read '\(path)' as \(encoding), which `iconv -l` does not list")
       }
+      try BufferPool.checkRoom(bytes: 3 * bytes.count)
+      var utf8: [UInt8] = []
+      DecodedText.appendUTF8(of: bytes, converter, to: &utf8)
+      replace(with: utf8)
+      self.encoding = encoding
     }
     if bytes.starts(with: DecodedText.byteOrderMark) { start = DecodedText.byteOrderMark.count }
     let probe = bytes.prefix(DecodedText.probeBytes)
@@ -53,11 +57,20 @@ package struct DecodedText: Sendable {
     if bytes.starts(with: avro.mark) { throw KernelError(.io, "cannot read '\(path)': \(avro.advice)") }
     let text = try DecodedText(bytes.withUnsafeBytes { MappedFile(copying: $0) }, path: path)
     let utf8 = withExtendedLifetime(text) { withLineFeeds(text.bytes, convertsReturns: true) }
-    let isUTF8 = text.guessedCodePage == nil && String(validating: utf8, as: UTF8.self) != nil
-    guard isUTF8 || !utf8.contains(where: { $0 < 9 || $0 == 0x7F }) else {
+    guard String(validating: utf8, as: UTF8.self) != nil || !utf8.contains(where: { $0 < 9 || $0 == 0x7F }) else {
       throw KernelError(.io, "cannot read '\(path)': it is not UTF-8 text")
     }
     return ForeignBytes.text(utf8)
+  }
+
+  /// Converts a text to UTF-8, and keeps the bytes that `converter` rejects.
+  package static func appendUTF8(of bytes: TextBytes, _ converter: CharacterConverter, to result: inout [UInt8]) {
+    var position: Int = 0
+    while position < bytes.count {
+      position += converter.convert(TextBytes(rebasing: bytes[position...]), into: &result)
+      if position < bytes.count { result.append(bytes[position]) }
+      position += 1
+    }
   }
 
   /// The lines of a string with any line ends, without a byte order mark.
@@ -72,7 +85,7 @@ package struct DecodedText: Sendable {
       || endsLinesWithReturns(head)
   }
 
-  /// `UTF-16` or `UTF-32` for a text that begins with these bytes; nil for other encodings.
+  /// `UTF-16` or `UTF-32` for a text that begins with its byte order mark; nil for other texts.
   package static func wideEncoding(of head: [UInt8]) -> String? {
     head.withUnsafeBufferPointer { CodeUnit(of: $0) }.map { "UTF-\($0.width * 8)" }
   }
@@ -122,16 +135,13 @@ package struct DecodedText: Sendable {
     let width: Int
     let isLittleEndian: Bool
 
-    /// Recognises a byte order mark, or UTF-16 that begins with two ASCII characters; nil for other bytes.
+    /// Recognises a byte order mark; nil for other bytes.
     init?(of bytes: TextBytes) {
       let head = Array(bytes.prefix(4))
-      let zeros = head.map { $0 == 0 }
       if head == [0xFF, 0xFE, 0, 0] || head == [0, 0, 0xFE, 0xFF] {
         (width, isLittleEndian) = (4, head[0] != 0)
-      } else if head.starts(with: [0xFF, 0xFE]) || zeros == [false, true, false, true] {
-        (width, isLittleEndian) = (2, true)
-      } else if head.starts(with: [0xFE, 0xFF]) || zeros == [true, false, true, false] {
-        (width, isLittleEndian) = (2, false)
+      } else if head.starts(with: [0xFF, 0xFE]) || head.starts(with: [0xFE, 0xFF]) {
+        (width, isLittleEndian) = (2, head[0] == 0xFF)
       } else {
         return nil
       }

@@ -40,6 +40,15 @@ package enum ForeignBytes {
     return result
   }
 
+  /// The offset of the first byte that is not valid UTF-8; nil if there is none.
+  package static func firstInvalid(in bytes: TextBytes) -> Int? {
+    var position: Int = validCount(bytes, from: 0)
+    while position + 4 <= bytes.count, isEscape(bytes, position), bytes[position + 3] & 0xC0 == 0x80 {
+      position = validCount(bytes, from: position + 4)
+    }
+    return position < bytes.count ? position : nil
+  }
+
   /// Where the first foreign byte at or behind `start` is; `bytes.count` when there is none.
   private static func validCount(_ bytes: TextBytes, from start: Int) -> Int {
     var position = start
@@ -124,7 +133,7 @@ package enum ForeignBytes {
   /// Whether a character of a text stands for a foreign byte.
   static func isForeign(_ scalar: Unicode.Scalar) -> Bool { 0x10FE80...0x10FEFF ~= scalar.value }
 
-  static func firstEscape(_ text: TextBytes, from start: Int) -> Int? {
+  package static func firstEscape(_ text: TextBytes, from start: Int) -> Int? {
     guard let base = text.baseAddress else { return nil }
     var position = start
     while position < text.count, let found = memchr(base + position, 0xF4, text.count - position) {

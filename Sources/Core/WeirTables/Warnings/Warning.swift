@@ -11,6 +11,7 @@ package enum Warning: String, CaseIterable, Sendable {
   case lateRows = "late-rows"
   case nullSamples = "null-samples"
   case fileFormat = "file-format"
+  case invalidBytes = "invalid-bytes"
   case unusedOption = "unused-option"
   case columnOrder = "column-order"
   case metricOrder = "metric-order"

@@ -36,7 +36,7 @@ package enum FileSources {
       files = try ParquetParts(paths, on: disk, in: session)
     } else if try isArrow(paths[0], on: disk) {
       files = try ArrowParts(paths, on: disk, in: session)
-    } else if try isReadWhole(paths, on: disk) {
+    } else if try isReadWhole(paths, on: disk, TextFormat(for: session)) {
       // The patterns of `loadText` have no `**`.
       return try loadWhole(name.contains("**") ? .vector(StringVector(paths)) : .string(name), in: session)
     } else {
@@ -54,7 +54,7 @@ package enum FileSources {
     return Cell(object: try FileTable(files, among: listed, threads: session.host.threads), kind: .resource)
   }
 
-  /// At least one path, in the order of their bytes. Warns of the files that look like data and are left out.
+  /// At least one path, in the order of their bytes. Refuses a folder with other files that look like data.
   private static func paths(_ name: String, on disk: any Disk, in session: SessionContext) throws -> [String] {
     var paths: [String] = []
     var others: [String] = []
@@ -81,20 +81,24 @@ package enum FileSources {
     var seen: Set<ByteKey> = []
     paths = paths.filter { seen.insert(ByteKey($0)).inserted }.sorted { $0.bytesPrecede($1) }
     var skipped = SkippedFiles(on: disk, beside: paths.first.map { has(parquetEndings, $0) ? .parquet : .delimited })
-    if paths.isEmpty || !session.silences(.skippedFiles, at: .none) {
-      try skipped.add(others.filter { seen.insert(ByteKey($0)).inserted }.sorted { $0.bytesPrecede($1) })
+    // One file that is named is read as it is, and a text file is no part of such a table.
+    let stored: [String] = paths.filter { !has(textEndings + [".json", ".jsonl"], $0) }
+    if paths != [name], !stored.isEmpty, let (text, hint) = tables.refusal(for: stored) {
+      try session.refuse(.tableFormat, at: .none, text, spelling: hint)
     }
+    try skipped.add(others.filter { seen.insert(ByteKey($0)).inserted }.sorted { $0.bytesPrecede($1) })
     let isFolder: Bool = try (paths.isEmpty || !others.isEmpty) && disk.status(of: name)?.kind == .directory
-    let warning: (text: String, hint: String)? = skipped.warning(of: name, patternRoot: isFolder ? escaped(name) : name)
+    let root: String = isFolder ? escaped(name) : name
+    let refusal: (text: String, hint: String)? = skipped.refusal(of: name, patternRoot: root)
     guard !paths.isEmpty else {
       let text: String = isFolder ? "there is no Parquet or CSV file in '\(name)'" : "no file matches '\(name)'"
-      throw KernelError(.io, text, hint: warning.map { "\($0.text); \($0.hint)" })
+      throw KernelError(.io, text, hint: refusal.map { "\($0.text); \($0.hint)" })
     }
-    // One file that is named is read as it is.
-    if paths != [name], !has(textEndings, paths[0]), let (text, hint) = tables.warning(for: paths) {
-      try session.warn(.tableFormat, at: .none, text, hint: hint, subject: text)
+    if let (text, hint) = refusal {
+      let ending: String = (parquetEndings + textEndings).first(where: paths[0].lowercased().hasSuffix) ?? ""
+      let own: String = FilePath.join(root, "**/*" + paths[0].suffix(ending.count))
+      try session.refuse(.skippedFiles, at: .none, text, spelling: "\(hint), or only the others with \"\(own)\"")
     }
-    if let (text, hint) = warning { try session.warn(.skippedFiles, at: .none, text, hint: hint, subject: text) }
     return paths
   }
 
@@ -174,13 +178,13 @@ package enum FileSources {
 
   /// True for JSON, for workbooks, and for a pipe, which can be read only once.
   /// The first file that is not blank decides.
-  private static func isReadWhole(_ paths: [String], on disk: any Disk) throws -> Bool {
+  private static func isReadWhole(_ paths: [String], on disk: any Disk, _ format: TextFormat) throws -> Bool {
     for path in paths {
       guard try disk.status(of: path)?.kind == .file else { return true }
       guard !has(textEndings, path) else { return false }
       let file = try disk.map(path)
-      if withExtendedLifetime(file, { ZipArchive.begins(file.bytes) }) { return true }
-      let input = try TextInput(file, path: path)
+      if ZipArchive.begins(file.bytes), try ZipArchive(file, path: path).isDocument { return true }
+      let input = try TextInput(file, path: path, format: format)
       if !input.isBlank { return input.isJSON || input.isJSONArrays }
     }
     return false
@@ -190,13 +194,25 @@ package enum FileSources {
     guard let loadText = session.catalog.function("loadText") else { throw KernelError.unsupported("no `loadText`") }
     let arguments = ArgumentSlab(count: 1)
     arguments[0] = files
+    let outer: Bool = exchange(&session.refusesInvalidBytes, with: true)
+    defer { session.refusesInvalidBytes = outer }
     return try withExtendedLifetime(arguments) { try session.call(loadText, arguments.cells, count: 1) }
   }
 }
 
 extension SessionContext {
   fileprivate func warn(_ warning: TextWarning) throws {
+    if warning.isRefused { return try refuse(warning.kind, at: .none, warning.text, spelling: warning.hint) }
     try warn(warning.kind, at: .none, warning.text, hint: warning.hint, subject: warning.text)
+  }
+}
+
+extension TextFormat {
+  /// The format of the files of a query.
+  fileprivate init(for session: SessionContext) throws {
+    try self.init()
+    encoding = session.site.settings.configuration.defaultEncoding
+    refusesInvalidBytes = true
   }
 }
 
@@ -206,11 +222,14 @@ private final class TextParts: FileParts {
   private let files: TextFileSet
   private let origin: WarningOrigin
   private let hasWarned: Atomic<Bool> = Atomic(false)
+  private let site: Site
+  private let noticeCount: Atomic<Int> = Atomic(0)
 
   init(_ paths: [String], on disk: any Disk, in session: SessionContext, skipsBlankFiles: Bool) throws {
-    var format = try TextFormat()
+    var format = try TextFormat(for: session)
     format.zone = session.timeSeriesZone
     origin = WarningOrigin(session, at: .none)
+    site = session.site
     var host: Host = session.host
     host.disk = disk
     files = try TextFileSet(paths, format, on: host, skipsBlankFiles: skipsBlankFiles)
@@ -222,16 +241,17 @@ private final class TextParts: FileParts {
   var union: FileUnion { files.files }
   var storesRows: Bool { true }
   var paths: [String] { files.parts.map(\.path) }
-  func rowCount(of part: Int) throws -> Int { try files.read([], of: files.parts[part], warn: warn).rowCount }
+  func rowCount(of part: Int) throws -> Int { try files.read([], of: files.parts[part], report: report).rowCount }
   func read(_ columns: [Int], of part: Int) throws -> [Vector] {
-    try files.read(columns, of: files.parts[part], warn: warn).columns
+    try files.read(columns, of: files.parts[part], report: report).columns
   }
   func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }
   func giveNotices(of column: Int) {}
 
-  /// One warning stands for all parts.
-  private func warn(_ warning: TextWarning) throws {
-    guard origin.isFatal || !hasWarned.exchange(true, ordering: .relaxed) else { return }
+  /// A few notices and one warning stand for all parts.
+  private func report(_ notices: [String], _ warning: TextWarning?) throws {
+    if !notices.isEmpty, noticeCount.add(1, ordering: .relaxed).newValue <= 8 { site.notifyOnce(notices) }
+    guard let warning, origin.isFatal || !hasWarned.exchange(true, ordering: .relaxed) else { return }
     try origin.warn(warning.kind, warning.text, hint: warning.hint)
   }
 }

@@ -1,7 +1,7 @@
 import WeirHost
 import WeirTables
 
-/// The files that look like data, and that a query on their folder leaves out because of their endings.
+/// The files that look like data, and that a query on their folder would leave out because of their endings.
 struct SkippedFiles {
   enum Format { case parquet, delimited, other }
 
@@ -45,7 +45,7 @@ struct SkippedFiles {
 
   /// Nil if no file looks like data.
   /// - Parameter patternRoot: a pattern for the folders.
-  func warning(of name: String, patternRoot: String) -> (text: String, hint: String)? {
+  func refusal(of name: String, patternRoot: String) -> (text: String, hint: String)? {
     guard !paths.isEmpty else { return nil }
     let shown: String = paths.prefix(3).map { "'\($0)'" }.joined(separator: ", ") + (paths.count > 3 ? ", ..." : "")
     let count: String = paths.count == 1 ? "1 file that looks" : "\(paths.count) files that look"
@@ -54,7 +54,7 @@ struct SkippedFiles {
     }
     let object: String = areAllAlike ? "all files" : paths.count == 1 ? "it" : "them"
     return (
-      "'\(name)' is read without \(count) like data (\(shown)), because only the endings of Parquet and CSV count",
+      "'\(name)' has \(count) like data (\(shown)), but only the endings of Parquet and CSV are read",
       "read \(object) with \(patterns.prefix(8).joined(separator: " and "))"
     )
   }

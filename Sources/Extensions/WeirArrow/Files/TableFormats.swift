@@ -46,8 +46,8 @@ struct TableFormats {
   }
 
   /// Looks into the remaining folders at and above the files. Of the partitions, only the first is looked into.
-  /// - Returns: the warning for the first table; nil if there is none.
-  mutating func warning(for paths: [String]) -> (text: String, hint: String)? {
+  /// - Returns: the error for the first table; nil if there is none.
+  mutating func refusal(for paths: [String]) -> (text: String, hint: String)? {
     let isRemote: Bool = disk is any URLDisk
     var visited: Set<ByteKey> = []
     // A relative path or a link hides some of the folders above it.
@@ -67,7 +67,7 @@ struct TableFormats {
     }
     return found.first.map { format, root in
       (
-        "'\(root)' is a table of \(format.name), whose log Weir ignores, so the query also reads files that were removed",
+        "'\(root)' is a table of \(format.name), whose log Weir does not read, so removed rows would come back",
         "get the right rows with \(format.reader(root)), and pass them to Weir or save them as Parquet"
       )
     }

@@ -79,8 +79,8 @@ final class LineText {
       }
       if isCSV { buffer.appendField(bytes, delimiter: delimiter[0]) } else { buffer.append(bytes) }
     }
-    // An empty line would be no record.
-    if isCSV, buffer.count == start { buffer.append("\"\"") }
+    // A line of only delimiters would be no record.
+    if isCSV, buffer.count - start == (line.indices.count - 1) * delimiter.count { buffer.append("\"\"") }
     lineEnd.withUnsafeBufferPointer { buffer.append($0) }
   }
 

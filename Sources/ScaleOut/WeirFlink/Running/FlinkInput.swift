@@ -51,10 +51,12 @@ final class FlinkInput {
 
   /// - Returns: notices about the file.
   /// - Throws: `.value` with the line of a bad cell or of a row out of order; `.io`.
-  func read(writesCopy: Bool, keepsRows: Bool) throws -> [String] {
-    let text = try TextInput(try host.disk.map(path), path: path)
+  func read(encoding: String?, writesCopy: Bool, keepsRows: Bool) throws -> [String] {
     var format = try TextFormat()
     format.hasHeader = true
+    format.encoding = encoding
+    format.refusesInvalidBytes = true
+    let text = try TextInput(try host.disk.map(path), path: path, format: format)
     let whole = try TextLoader(text, format, threads: host.threads)
     let cells = try cellIndices(whole.names)
     let copy = writesCopy ? try host.disk.open(copyPath, .truncate) : nil
@@ -76,7 +78,7 @@ final class FlinkInput {
         offset += bytes.count
       }
     }
-    return text.notices(advice: "if that is wrong, save it as UTF-8")
+    return whole.openingNotices
   }
 
   /// The cell of each column of the table. The name of a normal or child table needs none, nor do the child's tags

@@ -110,10 +110,12 @@ struct FlinkResult {
     guard try host.disk.exists(folder) else { return }
     var format = try TextFormat(delimiter: ",")
     format.hasHeader = false
+    format.skippedLines = 0
+    format.keepsEmptyRecords = true
     let columns = types.enumerated().map { TextColumn(name: "", type: $1, index: $0) }
     let names = try host.disk.list(folder).filter { $0.hasPrefix("part-") }.sorted { ($0.count, $0) < ($1.count, $1) }
     for path in names.map({ FilePath.join(folder, $0) }) where try host.disk.status(of: path)?.size != 0 {
-      let input = try TextInput(try host.disk.map(path), path: path, encoding: "UTF-8")
+      let input = try TextInput(try host.disk.map(path), path: path)
       for part in try TextLoader(input, format, threads: host.threads).parts(of: 32 << 20) where !part.isEmpty {
         try body(try TextLoader(part, on: host.disk, threads: host.threads).load(columns).columns)
       }

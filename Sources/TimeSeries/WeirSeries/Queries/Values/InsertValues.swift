@@ -91,7 +91,9 @@ struct InsertValues {
   /// - Parameter takesMarks: whether a cell such as `NA` in a file is null.
   func value(at index: Int, takesMarks: Bool) -> Value {
     guard let file else { return bytes.withUnsafeBufferPointer { literals[index].value(in: $0) } }
-    guard let text = file.text(at: index), !takesMarks || !ValueRecords.isMissing(text) else { return .literal(.null) }
+    guard let cell = file.text(at: index), let text = takesMarks ? ValueRecords.value(of: cell) : cell else {
+      return .literal(.null)
+    }
     return .literal(.text(text))
   }
 

@@ -19,9 +19,11 @@ struct ValueFile {
     do {
       let file: DataFile = try session.dataFile(literal.text)
       path = file.path
-      let input = try TextInput(try file.map(), path: file.path)
+      var format: TextFormat = try TextFormat()
+      format.encoding = session.site.settings.configuration.defaultEncoding
+      let input = try TextInput(try file.map(), path: file.path, format: format)
       contents = try ValueRecords(input, delimiter: delimiter, hasHeader: hasHeader)
-      session.site.notifyOnce(input.notices(advice: "if that is wrong, save it as UTF-8") + contents.notices)
+      session.site.notifyOnce(contents.notices)
     } catch { throw ScriptError(error, at: name.span) }
   }
 
@@ -82,10 +84,9 @@ struct ValueFile {
 
   /// A value of a file, or null for a mark such as `NA` in a column that holds no strings.
   static func value(_ cell: Expression?, for column: SeriesColumn) -> Expression? {
-    guard column.type.form != .text, let cell, case .constant(.string(let literal)) = cell.kind,
-      ValueRecords.isMissing(literal.text)
-    else { return cell }
-    return Expression(.constant(.null), span: cell.span)
+    guard column.type.form != .text, let cell, case .constant(.string(let literal)) = cell.kind else { return cell }
+    let text: String? = ValueRecords.value(of: literal.text)
+    return Expression(.constant(text.map { .string(StringLiteral($0, style: .single)) } ?? .null), span: cell.span)
   }
 
   /// The target with its columns in the order of the header.
