@@ -12,7 +12,8 @@ import pandas as pd
 import pytest
 from file_queries import run, write
 
-TABLE = "drop database if exists d; create database d; use d; create table t (ts timestamp, name varchar(40), qty int, price double)\n"
+TABLE = "drop database if exists d; create database d; use d\n"
+TABLE += "create table t (ts timestamp, name varchar(40), qty int, price double)\n"
 WAYS = {
     "loadText": 'loadText("a.csv")',
     "query": '"a.csv"',
