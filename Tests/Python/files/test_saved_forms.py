@@ -127,6 +127,7 @@ def test_a_row_of_nulls_is_written_and_read():
         ("name\nAnn Lee\nAgent 47\n", "", "name|Ann Lee|Agent 47"),
         ("15 Mar 2024\n16 Mar 2024\n", "", "col0|2024.03.15|2024.03.16"),
         ("a  b\nx \ty\n z  \n", ', "\\\\s+"', "a,b|x,y|z,"),
+        ("Log of station 12\nSpring term\n\nhour  flux\n   1   2.5\n", "", "hour,flux|1,2.5"),
         ("a b\n1 2\n", ', ","', "a_b|1 2"),
         ("d,e\n600104,20240315\n", "", "d,e|600104,2024.03.15"),
         ("d,e,f\n15/03/24,99/03/24,15/03/99\n", "", "d,e,f|15/03/24,1999.03.24,1999.03.15"),
@@ -185,9 +186,9 @@ def test_an_archive_of_several_files_names_them():
     assert '2 data files instead of one: "a.csv", "b.csv"' in run('select * from "a.zip"')[1]
 
 
-def test_the_table_gives_the_types_of_digits_and_of_hour_24():
-    write("a.csv", "ts,name,qty,price\n2025-01-31 24:00:00,a,1,2\n")
-    assert run(INSERT + "select ts from t")[0][-1] == "2025.02.01T00:00:00.000"
+def test_a_stored_table_acts_as_a_schema():
+    write("a.csv", "ts,name,qty,price\n2025-01-31 24:00:00,a,1,2\n13 April 2026,a,1,2\n")
+    assert run(INSERT + "select ts from t")[0][-2:] == ["2025.02.01T00:00:00.000", "2026.04.13T00:00:00.000"]
     write("a.csv", "k,day\n1,240315\n")
     script = (
         'db = database("dfs://e", VALUE, 1 2); p = db.createPartitionedTable(table(1:0, `k`day, [INT, DATE]), `t, `k)'

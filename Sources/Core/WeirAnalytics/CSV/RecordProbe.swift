@@ -160,6 +160,13 @@ struct RecordProbe {
 
   /// The number of records above the last header that is wider than all of them.
   private func titleCount() -> Int {
+    // Among aligned columns, a sentence is one cell.
+    if format.isAligned, let index = records.firstIndex(where: hasRunOfBlanks), isHeader(index, rows: 1),
+      records[index...].allSatisfy({ $0.cells == records[index].cells }),
+      !isTable(records[..<index], above: records.count - index - 1)
+    {
+      return index
+    }
     var (count, widest): (Int, Int) = (0, 0)
     for index in records.indices where records[index].used > widest {
       if index > 0, beginsTable(index, titleWidth: widest) { count = index }

@@ -116,13 +116,20 @@ package final class ValueRecords {
     firstLine + (UnsafePointer(copy.baseAddress).map { ByteScan.count(10, 0, from: $0, to: $0 + offset).0 } ?? 0)
   }
 
-  /// The text of a cell for a column that holds no strings, with `24:00:00` as the next midnight.
+  /// The text of a cell for a column that holds no strings, with `24:00:00` and names of months in ISO 8601.
   /// - Returns: nil for a null: an empty cell, `NaN`, or a mark such as `NA`.
   package static func value(of cell: String) -> String? {
     var copy: String = cell
     return copy.withUTF8 { bytes -> String? in
-      guard bytes.count <= 4 else { return LooseDate.nextMidnight(bytes).map { ForeignBytes.text($0) } ?? cell }
-      return CellWords.isNullMark(bytes) || [.empty, .missing].contains(CellKind(bytes)) ? nil : cell
+      guard bytes.count > 4 else {
+        return CellWords.isNullMark(bytes) || [.empty, .missing].contains(CellKind(bytes)) ? nil : cell
+      }
+      if let text = LooseDate.nextMidnight(bytes) { return ForeignBytes.text(text) }
+      guard bytes.count(where: { ($0 | 32) &- 97 < 26 }) >= 3 else { return cell }
+      var dates: WrittenDate = WrittenDate()
+      dates.add(bytes, isStrict: false)
+      guard let pattern = dates.pattern, let value = pattern.parse(bytes) else { return cell }
+      return ISOTimes.text(.integer(value, pattern.type))
     }
   }
 
