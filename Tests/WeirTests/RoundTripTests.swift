@@ -60,6 +60,20 @@ import WeirFoundation
     try check([Data(), Data([0, 255]), Data("A".utf8), Data("\\x41".utf8)], as: "varbinary(8)", in: zone)
   }
 
+  @Test(arguments: zones) func aDateIsALocalTimeOfTheSession(zone: String) throws {
+    struct Reading: Codable, Equatable { var ts: Date }
+    let session = Session()
+    try session.evaluate("set timezone '\(zone)'; t = table(1:0, [`ts], [TIMESTAMP])")
+    let date = Date(timeIntervalSince1970: 1_710_509_400)
+    try session.append([Reading(ts: date)], to: "t")
+    try session.execute("insert into t values (\(date))")
+    try session.execute("t.append!(\(try Rows(encoding: [Reading(ts: date)])))")
+    session["bound"] = try date.boundValue()
+    let found = try session.query("select * from t where ts = timestamp('2024-03-15T09:30:00-04:00'), ts = bound")
+    #expect(try found.decode(Reading.self) == Array(repeating: Reading(ts: date), count: 3))
+    #expect(try session["bound"]?.decode(Date.self) == date)
+  }
+
   @Test(arguments: zones) func aDateIsAnInstant(zone: String) async throws {
     let session = AsyncSession()
     try await session.execute("set timezone '\(raw: zone)'; create database d; create table d.t (ts timestamp, v int)")

@@ -50,7 +50,7 @@ extension Session {
   /// - Precondition: called within `run`.
   package func call(_ function: Function, _ arguments: [Value]) throws -> Value {
     let slab = ArgumentSlab(count: arguments.count)
-    for (index, argument) in arguments.enumerated() { slab[index] = try argument.argument() }
+    for (index, argument) in arguments.enumerated() { slab[index] = try argument.local(in: context).argument() }
     return Value(try context.callFromOutside(function, slab.cells, count: slab.count).deepCopy(), from: context)
   }
 }
@@ -71,7 +71,7 @@ package enum HostFunction {
         call.has(index) ? Value(try call[index].deepCopy(), from: call.session) : nil
       }
       do {
-        return try body(arguments).argument()
+        return try body(arguments).local(in: call.session).argument()
       } catch let error as ScriptError {
         throw error
       } catch let error as WeirError {

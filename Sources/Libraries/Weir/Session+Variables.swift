@@ -15,12 +15,14 @@ extension Session {
     }
     set {
       guard let newValue else { return context.globals.remove(variable) }
-      guard !newValue.hasNullInteger else {
+      do {
+        guard !newValue.hasNullInteger else { throw Value.nullInteger }
+        context.globals.set(variable, try newValue.local(in: context).cell.deepCopyIfPossible())
+      } catch {
         // A setter cannot throw. Without the variable, a script cannot use a wrong value.
         context.globals.remove(variable)
-        return context.notify("weir: `\(variable)` is not set: \(Value.nullInteger.text)")
+        context.notify("weir: `\(variable)` is not set: \(ScriptError(error, at: .none).text)")
       }
-      context.globals.set(variable, newValue.cell.deepCopyIfPossible())
     }
   }
 

@@ -43,7 +43,7 @@ public final class Session {
   /// too. To make it on another thread, hand over a `Workspace`.
   public convenience init(beside other: Session, output: @escaping (String) -> Void = { print($0) }) {
     self.init(workspace: other.workspace ?? Workspace(), output: output)
-    context.timeSeriesZone = other.context.timeSeriesZone
+    context.zone.follow(other.context.zone)
     context.policy = other.context.restriction
     if other.workspace == nil { close() }
   }

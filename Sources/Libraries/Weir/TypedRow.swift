@@ -38,7 +38,7 @@ final class TypedRow {
       }
       let vector: Vector = try value.content.vector ?? Vector.repeating(value.content, count: 1)
       let takesInstants: Bool = wanted?.elementType.hasDate != false && vector.type.hasDate
-      let origin: ColumnOrigin? = takesInstants ? try series?.origin(of: vector) : nil
+      let origin: ColumnOrigin? = takesInstants ? try series?.origin(of: vector) ?? value.origins?.first ?? nil : nil
       parameters.append(Parameter(vector: vector, stride: value.form == .vector ? 1 : 0, origin: origin))
     }
     let counts: Set<Int> = Set(parameters.filter { $0.stride == 1 }.map(\.vector.count))
@@ -73,7 +73,7 @@ final class TypedRow {
     let parameter: Parameter = parameters[position]
     let (vector, index) = (parameter.vector, row * parameter.stride)
     position += 1
-    let instant: Field? = parameter.origin.flatMap { Field(vector, at: index, from: $0, wanted: nil) }
+    let instant: Field? = parameter.origin.flatMap { Field(vector, at: index, from: $0, wanted: type.fieldType) }
     let field: Field? = instant ?? Field(vector, at: index)
     if let argument = field.flatMap(Argument.init(field:)) { return argument }
     guard field != .null else { throw NullArgument() }
@@ -97,7 +97,7 @@ final class TypedRow {
   // MARK: Results
 
   func add(_ result: Field) throws {
-    var field: Field = result
+    var field: Field = series == nil ? result.local(in: SessionZone.ofTask.value) : result
     switch result {
     case .integer(.min): throw Value.nullInteger
     case .decimal(let number): field = .decimal(number.rounded(toAtMost: column.scale))

@@ -12,7 +12,8 @@ extension Value {
   /// exact match of the name comes first, then one that ignores case.
   public subscript(column: String) -> Value? {
     guard let snapshot = content.table?.snapshot, let index = snapshot.columnIndex(column) else { return nil }
-    return Value(Cell.vector(snapshot.columns[index].sharingHeader()))
+    let own = origins.map { Array($0.dropFirst(index).prefix(1)) }
+    return Value(Cell.vector(snapshot.columns[index].sharingHeader()), origins: own)
   }
 
   /// A table made from vectors.

@@ -36,7 +36,7 @@ extension Value {
     if let strings = vector as? StringVector, strings.bytes(at: index).isEmpty, !strings.isNull(at: index) {
       return Value(strings.cell(at: index), origins: [.emptyText])
     }
-    return vector.map { Value($0.cell(at: index)) }
+    return vector.map { Value($0.cell(at: index), origins: zoneOrigins) }
   }
 
   /// The elements of a pair or set, the values of a dictionary, or the numbers of a matrix column by column, as a

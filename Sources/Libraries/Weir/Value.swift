@@ -45,12 +45,13 @@ public struct Value: CustomStringConvertible {
 
   /// A value that leaves a session.
   init(_ cell: consuming Cell, from session: SessionContext, origins: [ColumnOrigin?]? = nil) {
-    box = Box(HostHandles.wrapping(cell, from: session), .void, origins)
+    let all: [ColumnOrigin?]? = origins ?? ColumnOrigin.ofTimes(in: cell, session.zone)
+    box = Box(HostHandles.wrapping(cell, from: session), .void, all)
   }
 
   /// The `ExactForm` of a value for a parameter; VOID without one.
   package var exactForm: Cell { box.exactForm.copy() }
-  /// The origin of each column of a time-series result, or of its vector or scalar; nil for other values.
+  /// The origin of each column of a table, or of a vector or scalar; nil if no column has one.
   var origins: [ColumnOrigin?]? { box.origins }
 
   /// The value for a script. The handles of a closed workspace stay in it, and fail when a script uses them as tables.

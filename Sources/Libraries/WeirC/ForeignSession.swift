@@ -5,6 +5,7 @@ import WeirArrow
 import WeirHost
 import WeirRuntime
 import WeirStorage
+import WeirTables
 
 /// A `weir_task`: one use of a session.
 final class ForeignTask: ForeignObject, @unchecked Sendable {
@@ -45,14 +46,11 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   let origin = ForeignOrigin()
   let drain: WorkspaceDrain
   let rowOrigin: RowOrigin
-  /// The session's zone, as the last task has left it.
-  private let zone = Mutex<TimeZone?>(nil)
+  private let zone: SessionZone
   /// The session's policy, as the last task has left it.
   let policy = Mutex<SessionPolicy?>(nil)
   /// The losses of imports on other threads, which the next task passes to the session.
   private let importLosses = Mutex<Set<ImportLoss>>([])
-  /// The zones that these imports have dropped, in their order.
-  private let droppedZones = Mutex<[String]>([])
   private let processID = SystemProcess.id
   private let cancellation: Cancellation
   private let notices: NoticeChannel
@@ -80,9 +78,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     drain = workspace.drain
     site = shared.site
     hasTemporaryHome.store(workspace.isHomeTemporary, ordering: .relaxed)
-    let inherited: TimeZone? = parent?.zone.withLock { $0 }
-    session.context.timeSeriesZone = inherited
-    zone.withLock { $0 = inherited }
+    zone = session.context.zone
+    if let parent { zone.follow(parent.zone) }
     let inheritedPolicy: SessionPolicy? = parent?.policy.withLock { $0 }
     session.context.policy = inheritedPolicy
     policy.withLock { $0 = inheritedPolicy }
@@ -109,17 +106,19 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     return workspace
   }
 
-  /// The rules for Arrow data that goes to this session. They outlast it, because its functions may still be called.
+  /// Runs an import of Arrow data for this session, on the calling thread. It works for a closed session too, because
+  /// its functions may still be called.
   /// - Parameter hasExactForm: whether the value keeps what it loses, so that a parameter has it.
-  func arrowTimes(hasExactForm: Bool = false) throws -> ArrowTimes {
+  func importing<Result>(hasExactForm: Bool = false, _ body: (ArrowTimes) throws -> Result) throws -> Result {
     try checkProcess()
     let site: Site? = self.site
-    var times = ArrowTimes(zone: zone.withLock { $0?.name }) { [notices] notice in
-      notices.actingByDefault { site?.notifyOnce([notice]) }
+    let times = ArrowTimes(zone: zone, isProposal: hasExactForm) { site?.notifyOnce([$0]) }
+    return try notices.actingByDefault {
+      guard !hasExactForm else { return try body(times) }
+      return try SessionZone.ofTask.withValue(zone) {
+        try body(times.noting { loss in self.importLosses.withLock { _ = $0.insert(loss) } })
+      }
     }
-    guard !hasExactForm else { return times }
-    times.noteZone = { name in self.droppedZones.withLock { if !$0.contains(name) { $0.append(name) } } }
-    return times.noting { loss in self.importLosses.withLock { _ = $0.insert(loss) } }
   }
 
   /// Queues a task. One that comes from a function of the running script is run at once.
@@ -216,11 +215,6 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
         // `run` has reset the cancellation, and with it a request that came just before.
         guard !monitor.withLock({ task.isCancelled }) else { throw Interruption.error }
         for loss in importLosses.withLock({ exchange(&$0, with: []) }) { session.context.importObserver?.note(loss) }
-        for name in droppedZones.withLock({ exchange(&$0, with: []) }) {
-          // The import has already failed for a zone that is not known.
-          guard let dropped = try? DroppedZone.named(name, on: ForeignWorkspace.host.disk) else { continue }
-          try session.context.note(dropped)
-        }
         session.context.hasTemporaryHome = hasTemporaryHome.load(ordering: .relaxed)
         if storesTables.load(ordering: .relaxed), !session.context.storesTables, !session.context.hasTemporaryHome {
           try session.context.storeTables()
@@ -228,7 +222,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
         return try BusyTimeout.ofTask.withValue(busyTimeout.withLock { $0 }) { try work(session) }
       }
     }
-    zone.withLock { $0 = session?.context.timeSeriesZone }
+    zone.confirmProposal()
     if let context = session?.context { policy.withLock { $0 = context.restriction } }
     monitor.withLock {
       task.outcome = outcome

@@ -35,16 +35,18 @@ private final class ForeignAppender: ForeignObject, @unchecked Sendable {
     do {
       try checkLimit()
       if instantColumns == nil { try perform { [self] in instantColumns = try append.instantColumns(in: $0) } }
-      var times: ArrowTimes = try session.arrowTimes()
-      var utcColumns: Set<String> = []
-      times.takesInstants = { [instantColumns] column in
-        guard instantColumns?.contains(column.lowercased()) == true else { return false }
-        utcColumns.insert(column.lowercased())
-        return true
-      }
-      return try ArrowReader.readBatch(of: stream, rowsMax: Self.partRows, times: times, on: ForeignWorkspace.host) {
-        let part = Value($0.copy())
-        try perform { [append, utcColumns] in try append.add(part, utcColumns: utcColumns, in: $0) }
+      return try session.importing { given in
+        var times: ArrowTimes = given
+        var utcColumns: Set<String> = []
+        times.takesInstants = { [instantColumns] column in
+          guard instantColumns?.contains(column.lowercased()) == true else { return false }
+          utcColumns.insert(column.lowercased())
+          return true
+        }
+        return try ArrowReader.readBatch(of: stream, rowsMax: Self.partRows, times: times, on: ForeignWorkspace.host) {
+          let part = Value($0.copy())
+          try perform { [append, utcColumns] in try append.add(part, utcColumns: utcColumns, in: $0) }
+        }
       }
     } catch {
       hasFailed.store(true, ordering: .relaxed)

@@ -1,6 +1,5 @@
 import CWeir
 import Weir
-import WeirAnalytics
 import WeirArrow
 import WeirTables
 
@@ -64,8 +63,8 @@ package func weir_import_stream(
   ForeignValue.give(result, ForeignSession.of(session)) {
     let stream = try required(stream, "stream")
     defer { stream.pointee.releaseOnce() }
-    let times = try ForeignSession.of(session)?.arrowTimes()
-    return ForeignValue(Value(try ArrowReader.read(stream, times: times, on: ForeignWorkspace.host)))
+    return ForeignValue(
+      try importing(for: session) { try ArrowReader.read(stream, times: $0, on: ForeignWorkspace.host) })
   }
 }
 
@@ -81,30 +80,19 @@ package func weir_import_array(
   return ForeignValue.give(result, ForeignSession.of(session)) {
     let (schema, array) = (try required(schema, "schema"), try required(array, "array"))
     let isTable = schema.pointee.release != nil && schema.pointee.format.map { String(cString: $0) } == "+s"
-    let times = try ForeignSession.of(session)?.arrowTimes(hasExactForm: !isTable)
-    let value = try ArrowReader.read(schema.pointee, array.pointee, times: times, on: ForeignWorkspace.host)
-    guard let vector = value.vector else { return ForeignValue(Value(value.copy())) }
-    return ForeignValue(Value(value.copy(), exactForm: try exactForm(of: vector, schema.pointee, array.pointee)))
+    let value: Value = try importing(for: session, hasExactForm: !isTable) {
+      try ArrowReader.read(schema.pointee, array.pointee, times: $0, on: ForeignWorkspace.host)
+    }
+    guard let vector = value.content.vector else { return ForeignValue(value) }
+    return ForeignValue(Value(value.content, exactForm: try exactForm(of: vector, schema.pointee, array.pointee)))
   }
 }
 
-extension Session {
-  /// Records the loss of their zone by times that become a variable or an argument, which have no `ExactForm`.
-  /// - Throws: `.value` when warnings are errors.
-  func noteZone(of value: Value) throws {
-    let shown = value.heldCell
-    let exact = value.exactForm
-    try context.noteZone(of: shown, exact: exact)
-    guard exact.elementType.isDateTime, context.timeSeriesZone == nil else { return }
-    let showsUTC: Bool
-    if let times = shown.vector, let instants = exact.vector {
-      let row = (0..<min(times.count, instants.count)).first { !instants.isNull(at: $0) }
-      showsUTC = row.map { times.cell(at: $0).rawInteger == instants.cell(at: $0).rawInteger } ?? false
-    } else {
-      showsUTC = shown.isScalar && exact.isScalar && !exact.isNull && shown.rawInteger == exact.rawInteger
-    }
-    if showsUTC { context.importObserver?.note(.utcZone) }
-  }
+/// - Parameter session: may be nil.
+private func importing(
+  for session: OpaquePointer?, hasExactForm: Bool = false, _ read: (ArrowTimes?) throws -> Cell
+) throws -> Value {
+  try ForeignSession.of(session)?.importing(hasExactForm: hasExactForm) { Value(try read($0)) } ?? Value(try read(nil))
 }
 
 /// The `ExactForm` of a vector that was read from an array: of times with a zone, durations and empty strings.
@@ -112,7 +100,9 @@ private func exactForm(of vector: Vector, _ schema: ArrowSchema, _ array: ArrowA
   let format = String(cString: schema.format)
   if format.hasPrefix("tD") { return .vector(vector.sharingHeader()) }
   if format.hasPrefix("ts"), format.utf8.count > 4 {
-    return try ArrowReader.read(schema, array, times: ArrowTimes(zone: "UTC") { _ in }, on: ForeignWorkspace.host)
+    var times: ArrowTimes = ArrowTimes(zone: nil) { _ in }
+    times.takesInstants = { _ in true }
+    return try ArrowReader.read(schema, array, times: times, on: ForeignWorkspace.host)
   }
   guard ["u", "U", "z", "Z"].contains(format), vector.hasNull else { return .void }
   let validity = array.buffers[0]?.assumingMemoryBound(to: UInt8.self)

@@ -43,8 +43,13 @@ package func weir_new_text(
   _ type: UnsafePointer<CChar>?, _ bytes: UnsafePointer<CChar>?, _ length: Int, _ result: ForeignResult?
 ) -> Int32 {
   func exactForm() throws -> Cell {
-    guard length <= 0, ElementType(named: try requiredText(type, "type"))?.isLiteral == true else { return .void }
-    return .bool(true)
+    guard let own = ElementType(named: try requiredText(type, "type")) else { return .void }
+    guard length > 0, let bytes else { return own.isLiteral ? .bool(true) : .void }
+    let text = TextBytes(start: UnsafeRawPointer(bytes).assumingMemoryBound(to: UInt8.self), count: length)
+    guard own.isDateTime, text.last == UInt8(ascii: "Z") || TemporalParser.offsetSeconds(in: text) != nil,
+      let instant = TemporalParser.parse(text, as: own, zone: .utc)
+    else { return .void }
+    return .integer(instant, own)
   }
   return make(result, exactForm: exactForm) {
     let name = try requiredText(type, "type")

@@ -140,7 +140,6 @@ package func weir_start_call(
       guard let function = try session.valueOfLastStatement(expression, name: "function")?.cell.function else {
         throw KernelError.type("`\(expression)` is not a function, so it takes no arguments")
       }
-      for value in values { try session.noteZone(of: value) }
       let result = try session.call(function, values)
       return result.heldCell.isMissing ? nil : ForeignValue(result, from: origin)
     }
@@ -159,7 +158,6 @@ package func weir_start_set(
     return { session in
       let function = value?.cell.function as? BuiltinFunction
       if let function { session.context.register(function, as: name) }
-      if let value { try session.noteZone(of: value) }
       session[name] = function == nil ? value : nil
       return nil
     }

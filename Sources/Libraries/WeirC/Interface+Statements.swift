@@ -74,7 +74,6 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
 extension Session {
   /// Runs `body` with variables that do not stay.
   func withVariables(_ variables: [(name: String, value: Value)], _ body: () throws -> Value?) throws -> Value? {
-    for variable in variables { try noteZone(of: variable.value) }
     let globals = context.globals
     let hidden = ArgumentSlab(count: variables.count)
     for (index, variable) in variables.enumerated() { hidden[index] = globals.value(variable.name) ?? .missing }

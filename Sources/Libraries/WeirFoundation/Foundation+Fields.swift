@@ -6,9 +6,9 @@ import Weir
   import Foundation
 #endif
 
-/// A time-series table stores and returns the instant of a `Date`, in any time zone. The script language gets its time
-/// in UTC: as a parameter or a new column it is a TIMESTAMP, which counts milliseconds. A column of a finer unit gets
-/// its microseconds, and is compared with them.
+/// A time-series table stores and returns the instant of a `Date`. The script language gets its local time in the
+/// session's time zone: as a parameter or a new column it is a TIMESTAMP, which counts milliseconds. A column of a
+/// finer unit gets its microseconds, and is compared with them.
 extension Date: FieldConvertible {
   public static var fieldType: ValueType? { .timestamp }
 

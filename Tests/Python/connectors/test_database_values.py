@@ -345,19 +345,25 @@ def test_times_with_a_zone_keep_their_instants(database, tmp_path):
         for zone, variables in [("set timezone 'America/New_York';\n", {}), ("", {"TZ": "America/New_York"})]:
             assert printed(tmp_path, zone + series, **variables) == [str(seconds).replace(" ", ""), "1710086400"]
         run = weir(tmp_path, f"set timezone 'America/New_York';\n{database.connect}t = {readers[0]}")
-        assert warnings(run) == ["lost-zone"]
+        assert warnings(run) == [] and "the hour that America/New_York repeats" in run.stderr
         if database.kind == "sqlite":
             return
-        assert warnings(weir(tmp_path, f"{database.connect}t = {readers[0]}")) == ["lost-zone"]
+        # A session without a zone adopts that of the connection.
+        script = f'{database.connect}t = {readers[0]}; t.ts[0] == timestamp("{times[0]}Z")'
+        assert printed(tmp_path, script) == ["true"]
         own = "set time zone 'UTC'" if database.kind == "postgresql" else "set time_zone = '+00:00'"
         script = f'{TOKYO}{database.connect}odbc::execute(c, "{own}"); datetime({readers[0]}.ts[0])'
-        assert printed(tmp_path, script) == ["2024.03.10T12:00:00"]
+        assert printed(tmp_path, script) == [f"2024.03.10T{21 if database.kind == 'postgresql' else 12}:00:00"]
         database.sql("delete from zoned")
         write = "odbc::append(c, table([2024.03.10T21:00:00] as ts, [2024.03.10T21:00:00] as plain), `zoned)"
         assert warnings(weir(tmp_path, TOKYO + database.connect + write)) == []
         epoch = "extract(epoch from ts)::bigint" if database.kind == "postgresql" else "unix_timestamp(ts)"
         assert database.sql(f"select {epoch}, plain from zoned") == [[str(seconds[0]), "2024-03-10 21:00:00"]]
-        assert warnings(weir(tmp_path, database.connect + write)) == ["lost-zone"]
+        database.sql("delete from zoned")
+        assert printed(tmp_path, database.connect + write, TZ="Asia/Tokyo") == []
+        assert database.sql(f"select {epoch} from zoned") == [[str(seconds[0])]]
+        repeated = write.replace("2024.03.10T21:00:00", "2024.11.03T01:30:00")
+        assert warnings(weir(tmp_path, database.connect + repeated, TZ="America/New_York")) == ["lost-zone"]
 
 
 @only(["postgresql"])

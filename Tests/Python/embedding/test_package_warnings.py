@@ -56,7 +56,6 @@ EXAMPLES = [
     ("ignored-tag", METERS + "insert into d.a using d.s tags (?) values (3000, 1)", [7]),
     ("skipped-history", "create stream x into d.o as select ts, v from d.m where v > ?", [0]),
     ("kept-definition", "create table if not exists d.m (ts timestamp, v double); ?", [1]),
-    ("lost-zone", "set timezone 'America/New_York';\n" + ODBC + "odbc::query(c, ?)", ["select ts from u"]),
     ("digit-characters", ODBC + "odbc::append(c, table([char(?)] as k), `u)", [55]),
 ]
 # A part of the error, the statement, and its values.
@@ -80,8 +79,8 @@ REFUSED = [
 ELSEWHERE = "partial-checkpoint repeated-results local-engine fewer-columns join-backlog"
 ELSEWHERE += " graph-cycle changed-state"
 ELSEWHERE += " unrepeatable-step result-order result-loss edited-state source-gap"
-ELSEWHERE += " mixed-zones row-count renamed-columns"
-ELSEWHERE += " short-window waiting-rows idle-engine different-zones"
+ELSEWHERE += " lost-zone row-count renamed-columns"
+ELSEWHERE += " short-window waiting-rows idle-engine"
 ELSEWHERE += " lost-rows temporary-table"
 ELSEWHERE += " time-unit date-unit"
 ELSEWHERE += " taken-entries owed-entries missing-member"

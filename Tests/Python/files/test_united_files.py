@@ -124,21 +124,22 @@ def test_the_first_file_with_values_decides_the_zone(ending: str) -> None:
     source = write_days(ending, empty, zoned("America/New_York"), zoned("UTC"))
     script = f"print(exec minute(v) from {source} where v < 2024.03.15T12:00:00)"
     lines, messages = run(script, "allWarningsAsErrors=true")
-    assert lines == ["[,09:30m,09:30m]"]
-    assert f"'America/New_York' in 'd/1.{ending}' and 'UTC' in 'd/2.{ending}'" in messages
-    assert len(messages.splitlines()) == 1
+    assert (lines, messages) == (["[,09:30m,09:30m]"], "")
     assert run(f"set timezone 'Europe/Berlin'\nprint(exec minute(v) from {source})") == (["[,14:30m,14:30m]"], "")
 
 
 @pytest.mark.parametrize("ending", ["parquet", "arrow", "csv", "jsonl"])
-def test_a_zone_beside_none_warns(ending: str) -> None:
+def test_a_zone_beside_none_is_refused(ending: str) -> None:
     for day, (text, zone) in enumerate([("", None), ("Z", "UTC")]):
         texts = {"csv": f"v\n2024-03-15T13:30:00{text}\n", "jsonl": json.dumps({"v": f"2024-03-15T13:30:00{text}"})}
         write(f"d/{day}.{ending}", texts.get(ending, {"v": zoned(zone)}))
-    lines, messages = run('print(exec minute(v) from "d/*")', "", "--warnings-as-errors")
-    assert lines == ["[13:30m,13:30m]"]
-    assert f"has a time zone in 'd/1.{ending}' and none in 'd/0.{ending}'" in messages and "[mixed-zones]" in messages
-    assert run('print(exec minute(v) from "d/*")', "allWarningsAsErrors=true")[0] == []
+    query = 'print(exec minute(v) from "d/*")'
+    # A zone that the session has only adopted says nothing about the times without one.
+    for before in ["", 'x = timestamp("2024-03-15T13:30:00Z")\n']:
+        lines, messages = run(before + query)
+        assert lines == [] and f"has a time zone in 'd/1.{ending}' and none in 'd/0.{ending}'" in messages
+        assert "set timezone" in messages
+    assert run("set timezone 'Europe/Berlin'\n" + query) == (["[13:30m,14:30m]"], "")
 
 
 def write_kind(path: str, columns: dict[str, list[object]]) -> None:
@@ -188,11 +189,11 @@ def test_a_key_with_a_zone_gets_the_zone_of_its_column(ending: str) -> None:
 
 
 @pytest.mark.parametrize(("zone", "suffix"), [("UTC", ""), (None, "Z")])
-def test_a_key_with_a_zone_beside_none_warns(zone: str | None, suffix: str) -> None:
+def test_a_key_with_a_zone_beside_none_is_refused(zone: str | None, suffix: str) -> None:
     write("d/k=2024-03-14/0.parquet", {"k": zoned(zone), "v": [1]})
     write(f"d/k=2024-03-15T13:30:00{suffix}/0.parquet", {"v": [2]})
     lines, messages = run('print(exec minute(k) from "d")')
-    assert lines == ["[13:30m,13:30m]"] and "[mixed-zones]" in messages
+    assert lines == [] and "set timezone" in messages
     assert f"and none in 'd/k=2024-03-{15 if zone else 14}" in messages
 
 
@@ -267,7 +268,7 @@ def test_the_metadata_of_fastparquet_gives_zones_and_durations() -> None:
         writer.write_table(table)
         writer.add_key_value_metadata({"pandas": json.dumps({"columns": about, "creator": {"library": "fastparquet"}})})
     for source in ['"a.parquet"', 'parquet::loadParquet("a.parquet")']:
-        assert run(f"select minute(t), minute(unknown), d from {source}")[0][1] == f"09:30m,13:30m,{-6 * 3600 * 10**9}"
+        assert run(f"select minute(t), minute(unknown), d from {source}")[0][1] == f"09:30m,09:30m,{-6 * 3600 * 10**9}"
 
 
 @pytest.mark.parametrize("source", ['"a.parquet"', 'parquet::loadParquet("a.parquet")'])

@@ -145,7 +145,7 @@ struct FileImport {
     try session.site.host.disk.write(Array(bytes), to: path)
     let reader = SessionFactory(catalog: session.catalog)
       .makeSession(at: session.site, cancellation: session.cancellation)
-    reader.timeSeriesZone = session.timeSeriesZone
+    reader.zone = session.zone
     let columns: [Vector] = try schemaColumns.map { try StringVector($0.texts) }
     reader.globals.set("filePath", .string(path))
     reader.refusesInvalidBytes = true

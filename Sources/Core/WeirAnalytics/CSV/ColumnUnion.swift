@@ -140,11 +140,11 @@ package struct ColumnUnion {
     }
   }
 
-  /// The warnings about columns of timestamps that have an offset in only some files.
-  package var zoneWarnings: [TextWarning] {
-    zip(names, forms).compactMap { name, forms in
+  /// For each column, its error if its timestamps have an offset in only some files.
+  package var mixedZones: [KernelError?] {
+    zip(names, forms).map { name, forms in
       guard let zoned = forms.zonedPath, let unzoned = forms.unzonedPath, forms.kind != .text else { return nil }
-      return FileUnion.zoneWarning(name, zoned: zoned, unzoned: unzoned)
+      return FileUnion.mixedZones(name, zoned: zoned, unzoned: unzoned)
     }
   }
 }

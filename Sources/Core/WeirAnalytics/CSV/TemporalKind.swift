@@ -25,9 +25,8 @@ package enum TemporalKind {
   }
 
   /// Converts a STRING column whose cells are all dates or timestamps with a year of four digits; nil for any other.
-  /// - Parameter zone: timestamps with an offset become its wall clock; nil for UTC.
-  /// - Returns: `shiftedRow` is the first row that is converted to UTC for lack of a zone.
-  package static func column(of strings: Vector, zone: TimeZone? = nil) throws -> (values: Vector, shiftedRow: Int?)? {
+  /// - Returns: `shiftedRow` is the first row with an offset other than zero.
+  package static func column(of strings: Vector) throws -> (values: Vector, shiftedRow: Int?)? {
     guard strings.type == .string, let strings = strings as? StringVector else { return nil }
     var kind = CellKind.empty
     var shiftedRow: Int?
@@ -38,23 +37,6 @@ package enum TemporalKind {
       guard bytes.count >= 10, kind.type.hasDate else { return nil }
       if shiftedRow == nil, isShifted(bytes) { shiftedRow = row }
     }
-    return kind == .empty ? nil : (try times(strings, as: kind.type, in: zone), zone == nil ? shiftedRow : nil)
-  }
-
-  /// Parses strings as a temporal type; null for one that does not parse.
-  package static func times(_ strings: StringVector, as type: ElementType, in zone: TimeZone?) throws -> Vector {
-    let plain = try strings.cast(to: type)
-    guard let zone else { return plain }
-    let values = try Vector.empty(type, capacity: strings.count)
-    for row in 0..<strings.count {
-      try Interruption.check(atRow: row)
-      let value = TemporalParser.parse(strings.bytes(at: row), as: type, zone: zone)
-      if let value, value != .null {
-        try values.append(.integer(value, type))
-      } else {
-        try values.append(plain.cell(at: row))
-      }
-    }
-    return values
+    return kind == .empty ? nil : (try strings.cast(to: kind.type), shiftedRow)
   }
 }

@@ -36,6 +36,8 @@ package struct TextFileSet: Sendable {
   package private(set) var parts: [Part] = []
   package private(set) var notices: [String] = []
   package private(set) var warnings: [TextWarning] = []
+  /// See `ColumnUnion.mixedZones`.
+  package private(set) var mixedZones: [KernelError?] = []
   private let format: TextFormat
   private let host: Host
 
@@ -96,7 +98,8 @@ package struct TextFileSet: Sendable {
       }
     }
     notices = TextLoader.notices([first], columns) + notices
-    warnings = TextLoader.warnings([first], columns) + warnings + union.zoneWarnings
+    warnings = TextLoader.warnings([first], columns) + warnings
+    mixedZones = union.mixedZones
   }
 
   private func loader(of input: TextInput, isReadInParts: Bool = false) throws -> TextLoader {

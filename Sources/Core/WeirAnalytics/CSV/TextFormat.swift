@@ -21,7 +21,7 @@ package struct TextFormat: Sendable {
   var emptyLastCells: Int = 0
   /// Whether the first record holds names; nil leaves it to the text, see `TextLoader`.
   package var hasHeader: Bool?
-  /// Timestamps with an offset become the wall clock of this zone; nil for UTC, with a notice.
+  /// Timestamps with an offset become local times of this zone; nil while the session has none.
   package var zone: TimeZone?
   /// Whether the file is read part by part, so that scanning it must not keep it in memory.
   package var isReadInParts = false

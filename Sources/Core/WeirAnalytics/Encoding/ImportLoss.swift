@@ -1,7 +1,5 @@
 /// A part of imported data that the script language drops without harm, but that a time-series table would keep.
 package enum ImportLoss: Sendable {
-  /// Times in UTC have become times without a zone.
-  case utcZone
   /// Empty strings have become null.
   case emptyStrings
 }

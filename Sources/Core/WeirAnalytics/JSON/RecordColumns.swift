@@ -26,7 +26,7 @@ package struct RecordColumns {
 
   private let fields: [Field]
   private let names: [[UInt8]]
-  private var times: RecordTimes
+  private let times: RecordTimes
   private var columns: [Vector] = []
   package private(set) var rowCount = 0
 
@@ -52,9 +52,6 @@ package struct RecordColumns {
     names = fields.map { Array($0.name.utf8) }
     _ = try take()
   }
-
-  /// Whether an instant has become a wall-clock time that stands for an earlier instant.
-  package var hasLostInstant: Bool { times.hasLostInstant }
 
   /// Returns the rows so far, and starts anew.
   package mutating func take() throws -> [Vector] {

@@ -11,34 +11,15 @@ package protocol InstantTarget: RowTarget {
   func append(inUTC columns: [Vector]) throws -> Int
 }
 
-extension ElementType {
-  /// Whether values have a date and a time of day, so that they depend on a time zone.
-  package var isDateTime: Bool { self == .timestamp || self == .nanotimestamp || self == .datetime }
-}
-
-extension TimeZone {
-  /// Whether the clocks of the zone show a time twice, because daylight saving time ends.
-  /// - Parameter seconds: since 1970-01-01T00:00:00 on those clocks.
-  package func repeats(local seconds: Int64) -> Bool {
-    let (before, after) = (offsetSeconds(atUTC: seconds - 86_400), offsetSeconds(atUTC: seconds + 86_400))
-    return before > after && offsetSeconds(atUTC: seconds - Int64(before)) == before
-      && offsetSeconds(atUTC: seconds - Int64(after)) == after
-  }
-}
-
 /// Reads the times of messages. An integer, and a string with `Z` or an offset, is an instant. Any other string is a
 /// wall-clock time in `zone`.
 ///
-///     var times = RecordTimes(zone: shanghai, givesUTC: false)
+///     let times = RecordTimes(zone: shanghai, givesUTC: false)
 ///     times.value(text, .timestamp, isQuoted: false)  // 0 becomes 1970.01.01T08:00:00.000
 package struct RecordTimes {
   private let zone: TimeZone
   /// Whether timestamps are returned in UTC, for an `InstantTarget`, instead of as wall-clock times in `zone`.
   private let givesUTC: Bool
-  /// Whether an instant has become a wall-clock time that stands for an earlier instant.
-  private(set) var hasLostInstant = false
-  /// The offset of the zone in one second of UTC. Consecutive messages mostly share it.
-  private var cached = (second: Int64.min, offset: Int64(0))
 
   package init(zone: TimeZone, givesUTC: Bool) {
     self.zone = zone
@@ -47,10 +28,10 @@ package struct RecordTimes {
 
   /// - Parameter isQuoted: true for a string of JSON.
   /// - Returns: the raw value; nil for a text that is no value of the type.
-  mutating func value(_ text: TextBytes, _ type: ElementType, isQuoted: Bool) -> Int64? {
+  func value(_ text: TextBytes, _ type: ElementType, isQuoted: Bool) -> Int64? {
     let isInteger = JSONNumber.isInteger(text)
     if !isInteger || Self.isCompactDate(text, type, isQuoted: isQuoted) {
-      if let time = TemporalParser.parse(text, as: type, zone: type.isDateTime ? nil : zone) {
+      if let time = TemporalParser.parse(text, as: type, zone: type.isDateTime ? .utc : zone) {
         guard type.isDateTime, !Cell.integer(time, type).isNull else { return time }
         return Self.hasZone(text) ? converted(instant: time, type) : converted(wallClock: time, type)
       }
@@ -76,16 +57,11 @@ package struct RecordTimes {
     return text.last == UInt8(ascii: "Z") || mayHaveOffset && TemporalParser.offsetSeconds(in: text) != nil
   }
 
-  private mutating func converted(instant time: Int64, _ type: ElementType) -> Int64? {
+  private func converted(instant time: Int64, _ type: ElementType) -> Int64? {
     guard !givesUTC else { return time }
     let units = 1_000_000_000 / type.nanosecondsPerUnit
-    let second = TemporalConversion.floorDivide(time, units)
-    if second != cached.second {
-      guard Self.reaches(second, type) else { return nil }
-      cached = (second, Int64(zone.offsetSeconds(atUTC: second)))
-      if zone.utcSeconds(ofLocal: second + cached.offset) != second { hasLostInstant = true }
-    }
-    return Self.sum(time, cached.offset * units)
+    guard Self.reaches(TemporalConversion.floorDivide(time, units), type) else { return nil }
+    return Self.sum(time, zone.importedOffset(at: time, unitsPerSecond: units) * units)
   }
 
   private func converted(wallClock time: Int64, _ type: ElementType) -> Int64? {

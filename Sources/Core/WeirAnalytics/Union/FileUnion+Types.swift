@@ -21,12 +21,9 @@ extension FileUnion {
   package struct Choice {
     /// The column without rows.
     package var empty: Vector
-    /// The zone on whose wall clock all times with a zone are read; nil if no file with values has one.
+    /// The zone of the first file that has one; nil or empty if no file with values has one.
     package var zone: String?
-    /// Names the chosen zone, if the files have several.
-    package var zoneNotice: String?
-    package var warning: TextWarning?
-    /// The error for a query that reads the column, if no type holds all its values.
+    /// The error for a query that reads the column, if no type holds all its values, or only some have a zone.
     package var failure: KernelError?
   }
 
@@ -40,7 +37,7 @@ extension FileUnion {
     _ column: Int, among declarations: [Declaration], firstFile: (_ declaration: Int) throws -> Int?
   ) throws -> Choice {
     var choice: Choice = Choice(empty: declarations[0].empty)
-    guard declarations.count > 1 else { return choice }
+    guard declarations.count > 1 else { return Choice(empty: choice.empty, zone: declarations[0].zone) }
     var found: [(file: Int, own: Declaration)] = []
     for index in declarations.indices {
       if let file = try firstFile(index) { found.append((file, declarations[index])) }
@@ -71,15 +68,11 @@ extension FileUnion {
   }
 
   private func chooseZone(of name: String, among zones: [(path: String, zone: String?)], for choice: inout Choice) {
-    let zoned: [(path: String, zone: String?)] = zones.filter { $0.zone?.isEmpty == false }
-    guard let first = zoned.first, let zone = first.zone else { return }
-    choice.zone = zone
-    if let other = zoned.first(where: { $0.zone != zone }) {
-      choice.zoneNotice =
-        "the column `\(name)` has the zone '\(zone)' in '\(first.path)' and '\(other.zone ?? "")' in '\(other.path)'; "
-        + "all its times with a zone get the wall clock of '\(zone)', unless `set timezone 'NAME'` names another"
+    guard let first = zones.first(where: { $0.zone?.isEmpty == false }) else { return }
+    choice.zone = first.zone
+    choice.failure = zones.first { $0.zone == "" }.flatMap {
+      Self.mixedZones(name, zoned: first.path, unzoned: $0.path)
     }
-    choice.warning = zones.first { $0.zone == "" }.map { Self.zoneWarning(name, zoned: first.path, unzoned: $0.path) }
   }
 
   /// A column without rows whose type holds the values of both; nil if there is none.

@@ -113,11 +113,13 @@ package struct FileUnion: Sendable {
     return nil
   }
 
-  /// The warning for a column that has instants in one file, and wall clocks in another.
-  static func zoneWarning(_ name: String, zoned: String, unzoned: String) -> TextWarning {
-    TextWarning(
-      kind: .mixedZones,
-      text: "the column `\(name)` has a time zone in '\(zoned)' and none in '\(unzoned)', so equal instants may differ",
-      hint: "times without a zone are never converted; name their zone with `set timezone 'NAME'`")
+  /// The error for a column that has instants in one file, and local times in another. Nil if the session has named
+  /// the zone of those local times.
+  static func mixedZones(_ name: String, zoned: String, unzoned: String) -> KernelError? {
+    guard SessionZone.ofTask.value?.isNamed != true else { return nil }
+    return KernelError(
+      refusing: .mixedZones,
+      "the column `\(name)` has a time zone in '\(zoned)' and none in '\(unzoned)', so equal instants may differ",
+      spelling: "name the zone of the times that have none with `set timezone 'NAME'`")
   }
 }

@@ -270,9 +270,10 @@ enum TextArguments {
     of loaders: [TextLoader], _ call: borrowing Call, areNamed: ([String]) -> Bool = { _ in false }
   ) throws -> ColumnUnion {
     let union: ColumnUnion = try ColumnUnion(loaders)
+    for case let error? in union.mixedZones { throw error }
     var warning: TextWarning? = union.files.warning()
     if areNamed(union.names) { warning?.isRefused = false }
-    try report([warning].compactMap { $0 } + union.zoneWarnings, nil, call)
+    try report([warning].compactMap { $0 }, nil, call)
     return union
   }
 
@@ -319,7 +320,7 @@ enum TextArguments {
   private static func format(_ call: borrowing Call, _ places: Places) throws -> TextFormat {
     let delimiter = try call.string(places.delimiter, default: "")
     var format = try TextFormat(delimiter: delimiter.isEmpty ? nil : delimiter)
-    format.zone = call.session.timeSeriesZone
+    format.zone = call.session.zone.current
     if call.isGiven(places.skipRows) {
       let count: Int = try call.int(places.skipRows, default: 0)
       guard (0...1024).contains(count) else { throw call.invalid(places.skipRows, "must be 0 to 1024, got \(count)") }

@@ -12,8 +12,6 @@ struct JSONColumn {
   /// A row has a list of values.
   private let isArray: Bool
   private let pattern: TemporalPattern?
-  /// Timestamps with an offset become the wall clock of this zone; nil for UTC.
-  var zone: TimeZone?
   /// Nil for a type that was found in the values, and so holds them all.
   private var losses: Losses?
   /// The names of all columns of a schema, against which other keys are checked; nil to skip all other keys.
@@ -73,7 +71,7 @@ struct JSONColumn {
         members[row] = others[row]
       }
     }
-    if pattern == nil, zone == nil, values.storage != .any, Shortcut.largeKernels.isOn,
+    if pattern == nil, values.storage != .any, Shortcut.largeKernels.isOn,
       let part = try isArray ? tape.lists(members, as: type) : tape.column(members, as: type)
     {
       return .converted(part)
@@ -237,12 +235,6 @@ struct JSONColumn {
   }
 
   private func converted(_ value: JSONValue) throws -> Cell {
-    if let zone, pattern == nil, type.isTemporal, let text = value.text,
-      let time = Array(text.utf8).withUnsafeBufferPointer({ TemporalParser.parse($0, as: type, zone: zone) }),
-      time != .min
-    {
-      return .integer(time, type)
-    }
     switch value {
     case .string(let text) where pattern != nil:
       var text = text

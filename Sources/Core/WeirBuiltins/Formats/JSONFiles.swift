@@ -11,11 +11,10 @@ enum JSONFiles {
   ///   - path: leads to the records in each document.
   ///   - schema: gives the types. It selects the keys of objects by name, and names the elements of arrays.
   ///   - hasHeader: whether the first of the rows that are arrays has the names of the columns.
-  ///   - call: timestamps with an offset become the wall clock of its session's zone, or UTC without one.
   static func table(
     _ inputs: [TextInput], at path: RecordPath?, schema: Table?, hasHeader: Bool, _ call: borrowing Call
   ) throws -> (table: Table, notices: [String]) {
-    let zone = call.session.timeSeriesZone
+    let hasZone: Bool = call.session.zone.current != nil
     var notices: [String] = []
     let files: [[[JSONValue.Member]]] = try inputs.map { input in
       let documents: [JSONValue] = try input.jsonDocuments()
@@ -40,20 +39,17 @@ enum JSONFiles {
     }
     let union: FileUnion = schema == nil && files.count > 1 ? Self.union(of: files, inputs) : FileUnion()
     if let warning = union.warning() { try TextArguments.report([warning], nil, call) }
-    var columns = try schema.map { try JSONColumn.read($0) } ?? JSONColumn.find(objects[...], isExact: true)
-    for index in columns.indices { columns[index].zone = zone }
+    let columns = try schema.map { try JSONColumn.read($0) } ?? JSONColumn.find(objects[...], isExact: true)
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
     _ = try JSONColumn.fill(columns, objects, isExact: true)
     try JSONColumn.reportLosses(columns, call)
     if schema == nil { notices += mixedColumnNotices(objects, location: location) }
     let vectors = try columns.map { column -> Vector in
-      guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values, zone: zone) else {
+      guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values) else {
         return column.values
       }
-      if values.type != .date, let warning = try zoneWarning(for: column, in: union, rowCounts: files.map(\.count)) {
-        try TextArguments.report([warning], nil, call)
-      }
-      if let row = shiftedRow {
+      if values.type != .date { try requireOneKindOfTime(in: column, of: union, rowCounts: files.map(\.count)) }
+      if !hasZone, let row = shiftedRow {
         notices.append(
           "\(location(of: row)): `\(column.name)` is converted to UTC, because values such as "
             + "'\(column.values.text(at: row))' have an offset")
@@ -63,10 +59,9 @@ enum JSONFiles {
     return (try Table(names: columns.map(\.name), columns: vectors), notices)
   }
 
-  /// The warning for a column of timestamps with a zone in only some files. The first value of each file decides.
-  private static func zoneWarning(for column: JSONColumn, in union: FileUnion, rowCounts: [Int]) throws -> TextWarning?
-  {
-    guard let index = union.names.firstIndex(of: column.name) else { return nil }
+  /// Refuses a column of timestamps with a zone in only some files. The first value of each file decides.
+  private static func requireOneKindOfTime(in column: JSONColumn, of union: FileUnion, rowCounts: [Int]) throws {
+    guard let index = union.names.firstIndex(of: column.name) else { return }
     var firstFiles: [Int?] = [nil, nil]
     var start: Int = 0
     for (file, count) in rowCounts.enumerated() {
@@ -79,7 +74,9 @@ enum JSONFiles {
     let declarations: [FileUnion.Declaration] = try ["UTC", ""].map {
       FileUnion.Declaration(try .empty(.timestamp), zone: $0)
     }
-    return try union.choose(index, among: declarations) { firstFiles[$0] }.warning
+    if let failure = try union.choose(index, among: declarations, firstFile: { firstFiles[$0] }).failure {
+      throw failure
+    }
   }
 
   private static func union(of files: [[[JSONValue.Member]]], _ inputs: [TextInput]) -> FileUnion {

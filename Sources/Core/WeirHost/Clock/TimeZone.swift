@@ -28,6 +28,20 @@ package final class TimeZone: Sendable, Equatable {
     self.rule = rule
   }
 
+  /// A zone with a fixed offset. Its name is a rule of POSIX, so `described` finds it again.
+  package static func fixed(offsetSeconds offset: Int) -> TimeZone {
+    guard offset != 0 else { return .utc }
+    let parts: [UInt] = [offset.magnitude / 3600, offset.magnitude / 60 % 60, offset.magnitude % 60]
+    let digits: [String] = parts.prefix(parts[2] == 0 ? 2 : 3).map { ($0 < 10 ? "0" : "") + String($0) }
+    let name: String = "UTC" + (offset > 0 ? "-" : "+") + digits.joined(separator: ":")
+    return TimeZone(name: name, earliestOffset: Int32(offset), transitions: [], offsets: [], rule: nil)
+  }
+
+  private static let namesOfUTC: Set<String> = ["UTC", "GMT", "Etc/UTC", "Etc/GMT", "Zulu", "Universal"]
+
+  /// Whether the clocks of the zone have always shown UTC.
+  package var isUTC: Bool { offsetSeconds(atUTC: 0) == 0 && (self == .utc || TimeZone.namesOfUTC.contains(name)) }
+
   /// Whether its clocks have changed since the year 2000, or will.
   package var changesClocks: Bool {
     transitions.last ?? 0 > 946_684_800 || offsetSeconds(atUTC: 1_735_689_600) != offsetSeconds(atUTC: 1_751_328_000)
@@ -41,6 +55,24 @@ package final class TimeZone: Sendable, Equatable {
     }
     if let rule, seconds >= transitions[transitions.count - 1] { return rule.offsetSeconds(atUTC: seconds) }
     return Int(offsets[lastTransition(notAfter: seconds)])
+  }
+
+  /// The offset at a UTC time, and whether the clocks may change within a day of that time.
+  package func offsetAndNearness(atUTC seconds: Int64) -> (offset: Int, isNearChange: Bool) {
+    guard let first = transitions.first, seconds >= first, seconds < transitions[transitions.count - 1] else {
+      let isNearChange: Bool = offsetSeconds(atUTC: seconds - 86_400) != offsetSeconds(atUTC: seconds + 86_400)
+      return (offsetSeconds(atUTC: seconds), isNearChange)
+    }
+    let index: Int = lastTransition(notAfter: seconds)
+    return (Int(offsets[index]), seconds - 86_400 < transitions[index] || seconds + 86_400 > transitions[index + 1])
+  }
+
+  /// Whether the clocks of the zone show a time twice, because daylight saving time ends.
+  /// - Parameter seconds: since 1970-01-01T00:00:00 on those clocks.
+  package func repeats(local seconds: Int64) -> Bool {
+    let (before, after) = (offsetSeconds(atUTC: seconds - 86_400), offsetSeconds(atUTC: seconds + 86_400))
+    return before > after && offsetSeconds(atUTC: seconds - Int64(before)) == before
+      && offsetSeconds(atUTC: seconds - Int64(after)) == after
   }
 
   /// Converts a local time, in seconds since 1970-01-01T00:00:00, to UTC.
@@ -104,6 +136,11 @@ extension TimeZone {
     // Daylight saving without dates has those of the United States, as in the C library.
     guard let rule = DaylightRule(posix: text) ?? DaylightRule(posix: text + ",M3.2.0,M11.1.0") else { return nil }
     return TimeZone(name: text, earliestOffset: Int32(rule.standardOffset), transitions: [], offsets: [], rule: rule)
+  }
+
+  /// The zone whose `name` was stored; nil if this machine does not know it.
+  package static func stored(as name: String, on host: Host) -> TimeZone? {
+    name == host.clock.localZone.name ? host.clock.localZone : described(by: name, on: host.disk)
   }
 
   /// `/etc/localtime` is a link into the database as a rule; what follows the directory is the name.

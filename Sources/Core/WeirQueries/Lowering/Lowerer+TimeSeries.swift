@@ -189,7 +189,7 @@ extension Lowerer {
     let names = collector.names.sorted().filter { isVariable($0, scope) }.flatMap { [$0, ExactForm.variable(of: $0)] }
     let nodes = names.compactMap { name in variable(name, scope, at: .none).map { (name, $0) } }
     if nodes.contains(where: { ExactForm.isVariable($0.0) }) {
-      session.droppedZones.exactStatementCount.wrappingAdd(1, ordering: .relaxed)
+      session.exactStatementCount.wrappingAdd(1, ordering: .relaxed)
     }
     return CapturedNodes(nodes: nodes)
   }

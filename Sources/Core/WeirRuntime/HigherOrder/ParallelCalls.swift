@@ -161,6 +161,7 @@ final class ParallelWorker: @unchecked Sendable {
   ) throws -> Bool {
     session.globals.origin = caller.globals
     SessionFactory(inheriting: caller).configure(session)
+    session.zone = caller.zone
     do {
       try session.receive(definitions)
       callee = try function.copy().unpack(in: session).function

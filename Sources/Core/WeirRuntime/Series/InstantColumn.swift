@@ -27,7 +27,5 @@ package enum InstantColumn {
   }
 
   /// Whether the session's zone needs such columns.
-  package static func isNeeded(in session: SessionContext) -> Bool {
-    (session.timeSeriesZone ?? session.host.clock.localZone).changesClocks
-  }
+  package static func isNeeded(in session: SessionContext) -> Bool { session.seriesZone.changesClocks }
 }

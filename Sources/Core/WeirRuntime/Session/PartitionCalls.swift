@@ -14,7 +14,9 @@ enum PartitionCalls {
       // Release 0.5.0 marked its partition functions as 0.4.0 did, and ran both with its own kernels.
       try FormerKernels.ofTask.withValue(FormerKernels.excluded) {
         try Loss.tolerating {
-          try StoredWork.run { try FunctionCall.apply(callee, session, .vector(column.sharingHeader())) }
+          try SessionZone.ofTask.withValue(session.zone) {
+            try StoredWork.run { try FunctionCall.apply(callee, session, .vector(column.sharingHeader())) }
+          }
         }
       }
     }
@@ -32,6 +34,7 @@ enum PartitionCalls {
     let session = SessionFactory.isolatedHelper(of: running, output: running.output)
     session.measureStack()
     // Rows lie where the function put them, so it has to keep its meaning.
+    session.zone.set(.utc)
     session.legacy = StoredCode.rules { $0 == function.definitions.last } ?? .unmarkedFunctions
     session.runsPartitionFunction = true
     for text in function.definitions {

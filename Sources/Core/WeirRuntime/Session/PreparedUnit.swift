@@ -161,7 +161,6 @@ package final class PreparedUnit {
         var exact = Cell.void
         values[index] = try value(index, &exact)
         if hasExactForms {
-          values[2 * count + index] = ExactForm.finer(values[index], exact)
           values[count + index] = exact.copy()
         } else if !exact.isVoid {
           return false
@@ -175,8 +174,8 @@ package final class PreparedUnit {
         do {
           try session.interruptibly {
             let actions: [Action] = try actions(of: part, hasExactForms, replacements, session)
-            if hasExactForms, lowered[part]?.takesExactForms == false {
-              for index in 0..<count { try session.noteZone(of: values[index], exact: values[count + index]) }
+            if hasExactForms, part == 0 {
+              try Self.bindInstants(values, count, isForSeries: lowered[0]?.takesExactForms == true, in: session)
             }
             if lowered[part]?.onlyReads != true { mayHaveWritten = true }
             try session.run(actions, frame)
@@ -188,6 +187,30 @@ package final class PreparedUnit {
         }
       }
       return true
+    }
+  }
+
+  /// Gives the parameters the local times of their instants, and sets their finer values.
+  /// - Parameters:
+  ///   - values: the three variables of each of `count` parameters.
+  ///   - isForSeries: whether a time-series statement takes the instants. The table then decides the session's zone.
+  private static func bindInstants(
+    _ values: UnsafeMutablePointer<Cell>, _ count: Int, isForSeries: Bool, in session: SessionContext
+  ) throws {
+    let hasInstants: Bool = (0..<count).contains { ExactForm.hasInstants(values[count + $0]) }
+    // The times in a set, a tuple or a dictionary have no exact form, and cannot follow another zone.
+    if isForSeries, (0..<count).allSatisfy({ values[$0].isScalar || values[$0].vector?.storage.isNested == false }) {
+      session.zone.withdrawProposal()
+    }
+    let zone: TimeZone? = !hasInstants ? nil : isForSeries ? session.adoptLocalZone() : session.zone.adopt(.utc)
+    // A time-series table keeps the instants, so their local times are not recorded.
+    try SessionZone.ofTask.withValue(isForSeries ? SessionZone() : session.zone) {
+      for index in 0..<count {
+        if let zone, ExactForm.hasInstants(values[count + index]) {
+          values[index] = try ExactForm.local(values[index], values[count + index], in: zone)
+        }
+        values[2 * count + index] = try ExactForm.finer(values[index], values[count + index], in: zone)
+      }
     }
   }
 
@@ -215,14 +238,14 @@ package final class PreparedUnit {
     }
     // Taken first: a unit that defines functions is lowered again for each run.
     let meanings = NameMeanings(words, scope, session)
-    let exactCount: Int = session.droppedZones.exactStatementCount.load(ordering: .relaxed)
+    let exactCount: Int = session.exactStatementCount.load(ordering: .relaxed)
     let actions = try session.lower(try KeyParameters.replacing(replacements, in: parts[part]), scope)
     if maySpill, part == parts.count - 1, let last = actions.last as? ShowAction {
       Lowerer(session: session).queries.allowSpilledResult(of: last.node, isExported: false)
     }
     lowered[part] = Lowered(
       actions: actions, onlyReads: session.onlyReads(parts[part]), hasExactForms: hasExactForms,
-      takesExactForms: session.droppedZones.exactStatementCount.load(ordering: .relaxed) != exactCount,
+      takesExactForms: session.exactStatementCount.load(ordering: .relaxed) != exactCount,
       replacements: replacements, meanings: meanings, database: session.timeSeriesDatabase,
       catalog: session.schemaCatalog)
     return actions

@@ -50,7 +50,9 @@ extension SessionContext {
               try notices.actingByDefault {
                 defer { warnOfLosses() }
                 return try LossReceiver.ofTask.withValue(lossReceiver) {
-                  try cancellation.governing(lentBy: lender) { try withinLimits(body) }
+                  try SessionZone.ofTask.withValue(zone) {
+                    try cancellation.governing(lentBy: lender) { try withinLimits(body) }
+                  }
                 }
               }
             }

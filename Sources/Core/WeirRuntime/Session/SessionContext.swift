@@ -56,8 +56,10 @@ package final class SessionContext: TableReader {
   package var ignoresPortability = false
   /// Whether statements are refused that the vendor's server would refuse.
   package var isPortable: Bool { site.settings.configuration.isPortable && !ignoresPortability }
-  /// The zone that `set timezone` has named: for time-series tables, and for zoned times from files and frames.
-  package var timeSeriesZone: TimeZone?
+  /// The zone of the times that are made of instants. The helpers of a statement share it.
+  package var zone: SessionZone
+  /// Counts the lowered time-series statements that take the `ExactForm` of a parameter.
+  package let exactStatementCount: Atomic<Int> = Atomic(0)
   /// On a worker of Dask: the zone of the client's process, which replaces that of this process.
   var clientZone: TimeZone?
   /// The catalog whose databases are found by their schemas alone; empty for none.
@@ -163,6 +165,7 @@ package final class SessionContext: TableReader {
     self.output = output
     self.cancellation = cancellation
     self.site = site
+    zone = site.makeZone(SessionZone.State())
     probes = site.settings.probes
     principal = Principal(Identity(), judgedBy: site.users)
     number = site.makeSessionNumber()

@@ -14,15 +14,16 @@ import WeirTables
 /// | `engineHelper(of:)` | metrics and output handlers of engines | yes | yes | yes | that of the calling task |
 /// | `isolatedHelper(of:)` | `run`, `test`, `xdb`, partition functions | yes | yes | none | shared |
 ///
-/// "Modules" are the search directories. "Database" is the time-series database in use, its zone, and the schema
-/// catalog. Variables are never inherited; functions travel as `Definitions`. The `SessionPolicy` is always
-/// inherited, and so is the channel of notices.
+/// "Modules" are the search directories. "Database" is the time-series database in use, and the schema catalog.
+/// Variables are never inherited; functions travel as `Definitions`. The `SessionPolicy` is always inherited, and so is
+/// the channel of notices. A session starts with the time zone that its parent had when the factory was made, and only
+/// a `helper` goes on sharing it.
 package struct SessionFactory: Sendable {
   private let catalog: FunctionCatalog
   private(set) var identity = Identity()
   private var moduleDirectories: [String]
   private var timeSeriesDatabase: String?
-  private var timeSeriesZone: TimeZone?
+  private var zone: SessionZone.State?
   private var clientZone: TimeZone?
   private var schemaCatalog = ""
   private var peer: RemotePeer?
@@ -52,6 +53,7 @@ package struct SessionFactory: Sendable {
     peer = client.peer
     restriction = client.restriction
     notices = client.notices
+    zone = client.zone.inherited
   }
 
   /// A factory of sessions for the functions in a view or stream that `author` stores.
@@ -65,7 +67,6 @@ package struct SessionFactory: Sendable {
   package init(inheriting parent: SessionContext) {
     self.init(forClient: parent)
     (timeSeriesDatabase, schemaCatalog) = (parent.timeSeriesDatabase, parent.schemaCatalog)
-    timeSeriesZone = parent.timeSeriesZone
     clientZone = parent.clientZone
   }
 
@@ -80,7 +81,9 @@ package struct SessionFactory: Sendable {
 
   /// A session that runs functions of `parent`, belongs to its job, and stops with it.
   package static func helper(of parent: SessionContext, output: any OutputSink) -> SessionContext {
-    SessionFactory(inheriting: parent).makeHelper(of: parent, output, parent.cancellation)
+    let session = SessionFactory(inheriting: parent).makeHelper(of: parent, output, parent.cancellation)
+    session.zone = parent.zone
+    return session
   }
 
   /// A helper that outlives the running statement of `parent`. It runs on the task that appends rows, and stops only
@@ -107,7 +110,7 @@ package struct SessionFactory: Sendable {
     session.changeIdentity { $0 = identity }
     session.modules.directories = moduleDirectories
     (session.timeSeriesDatabase, session.schemaCatalog) = (timeSeriesDatabase, schemaCatalog)
-    session.timeSeriesZone = timeSeriesZone
+    if let zone { session.zone = session.site.makeZone(zone) }
     session.clientZone = clientZone
     session.policy = restriction ?? (identity.isRemote ? session.site.clientPolicy : nil)
     session.peer = peer

@@ -27,7 +27,6 @@ final class GivenWarnings: Sendable {
 
   private let state: Mutex<State> = Mutex(State())
   let hasLosses: Atomic<Bool> = Atomic(false)
-  let droppedZones: DroppedZones = DroppedZones()
 
   func has(_ key: Key) -> Bool {
     state.withLock { $0.settled.contains(key) || $0.expected[key.span]?.contains(key.warning) == true }

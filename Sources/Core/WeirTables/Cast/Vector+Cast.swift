@@ -150,9 +150,10 @@ extension StringVector {
   /// The strings as numbers, times, durations or identifiers, as `ScalarParser` reads them; nil for other types.
   fileprivate func parsed(as type: ElementType) throws -> Vector? {
     if type.isTemporal {
+      let zone = SessionZone.ofTask.value?.current
       return try FixedVector.ofIntegers(type, count: count) { row in
         let bytes = bytes(at: row)
-        return bytes.isEmpty ? nil : TemporalParser.parse(bytes, as: type)
+        return bytes.isEmpty ? nil : TemporalParser.parse(bytes, as: type, zone: zone)
       }
     }
     if type.category == .integral, type != .char {

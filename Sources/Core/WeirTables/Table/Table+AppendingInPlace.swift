@@ -75,7 +75,7 @@ private enum RowWriter {
   private static func write(
     _ values: UnsafePointer<Cell>, by key: TableKey, to snapshot: inout TableSnapshot
   ) throws -> Int? {
-    guard let indexes = snapshot.index else { return nil }
+    guard let indexes = snapshot.index, RepeatedTimes.ofTask == nil else { return nil }
     if indexes.unique.holdsIntegers, let place = snapshot.columnIndex(key.columns[0]) {
       guard case .integer(let number)? = PointKey(values[place], of: snapshot.columns[place].type) else { return nil }
       if let row = indexes.unique.lastRow(withInteger: number, rowCount: snapshot.rowCount) {
@@ -135,7 +135,7 @@ private enum RowWriter {
     let row = index._withUnsafeGuaranteedRef {
       $0.holdsIntegers ? $0.lastRow(withInteger: key, rowCount: rowCount) : nil
     }
-    guard let row else { return false }
+    guard let row, !values[keyPlace].elementType.isDateTime || RepeatedTimes.ofTask == nil else { return false }
     return snapshot.columns.withUnsafeMutableBufferPointer { columns in
       for place in columns.indices {
         guard isKnownUniquelyReferenced(&columns[place]),

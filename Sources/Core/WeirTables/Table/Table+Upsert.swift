@@ -34,6 +34,8 @@ extension Table {
     }
     let (index, keyCount) = try RowIndexes.make(keyColumns, rowCount: snapshot.rowCount, isUnique: true)
     guard keyCount == snapshot.rowCount else {
+      try RepeatedTimes.ofTask?.requireDistinct(
+        keyColumns, among: try keyColumns.map { try $0.emptyLike(capacity: 0) }, named: columns)
       throw KernelError.value("A keyed/indexed table can't contain duplicated keys. RefId: S05012")
     }
     var indexed = snapshot

@@ -1,14 +1,16 @@
 import WeirHost
 
 /// Parses temporal values: `2012.06.13`, `2012-06-13`, `2012/06/13`, `20120613`, `13:30:10.008`, `13:30m`, `2012.06M`,
-/// and a date and a time joined by `T` or a blank. A date and time with an offset, such as `-05:00`, gives UTC.
+/// and a date and a time joined by `T` or a blank. A date and time with an offset, such as `-05:00`, gives the local
+/// time of the `SessionZone`.
 package enum TemporalParser {
   /// The raw value of `type`, null for a moment that it cannot hold; nil when the text cannot be parsed. A finer text
   /// is truncated to a coarser type; a time of day has no date.
   ///
   /// - Parameters:
   ///   - isExact: answers nil for a text that says more than the type can hold.
-  ///   - zone: a text with an offset or `Z` gives the wall clock there; nil for UTC.
+  ///   - zone: a text with an offset or `Z` gives the local time there. Nil stands for the zone of the task's
+  ///     session, which becomes UTC if there is none.
   package static func parse(
     _ bytes: UnsafeBufferPointer<UInt8>, as type: ElementType, isExact: Bool = false, zone: TimeZone? = nil
   ) -> Int64? {
@@ -23,7 +25,14 @@ package enum TemporalParser {
       guard let nanoseconds = scanner.clock(), scanner.isAtEnd, !isExact || nanoseconds % unit == 0 else { return nil }
       return nanoseconds / unit
     }
-    if type == .month { return scanner.month().flatMap { !isExact || scanner.isAtEnd ? $0 : nil } }
+    if type == .month {
+      // The offset of an instant may move it into another month.
+      if !isExact, bytes.count > 10, let (day, _) = scanner.dateAndClock(in: zone) {
+        return TemporalConversion.month(ofDay: day)
+      }
+      scanner.position = 0
+      return scanner.month().flatMap { !isExact || scanner.isAtEnd ? $0 : nil }
+    }
     guard let (day, clock) = scanner.dateAndClock(in: zone) else { return nil }
     if type == .date { return isExact && clock != nil ? nil : day }
     if isExact, let clock, clock % unit != 0 { return nil }
@@ -89,8 +98,11 @@ package enum TemporalParser {
 
     mutating func dateAndClock(in zone: TimeZone?) -> (Int64, Int64?)? {
       guard let (day, clock) = dateAndClock() else { return nil }
-      guard let zone, let clock, offsetSeconds != nil || bytes.last == UInt8(ascii: "Z") else { return (day, clock) }
-      let local = clock + Int64(zone.offsetSeconds(atUTC: day * 86_400 + clock / 1_000_000_000)) * 1_000_000_000
+      guard let clock, offsetSeconds != nil || bytes.last == UInt8(ascii: "Z"),
+        let zone = zone ?? SessionZone.ofTask.value?.zoneOfStrings()
+      else { return (day, clock) }
+      let offset = zone.importedOffset(atUTC: day * 86_400 + clock / 1_000_000_000, nanosecond: clock % 1_000_000_000)
+      let local = clock + offset * 1_000_000_000
       let days = TemporalConversion.floorDivide(local, TemporalConversion.nanosecondsPerDay)
       return (day + days, local - days * TemporalConversion.nanosecondsPerDay)
     }

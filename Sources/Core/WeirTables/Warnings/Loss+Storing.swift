@@ -50,6 +50,7 @@ extension Loss {
       if try check(rows[index], for: shape.columns[index], named: shape.names[index]) { changed.append(index) }
       try check(rows[index], following: shape.columns[index], in: "column `\(shape.names[index])`")
     }
+    if let repeated = RepeatedTimes.ofTask { try check(rows, for: shape, key: key, repeated) }
     // The batches of a handler are arbitrary.
     guard !changed.isEmpty, let key = try key ?? shape.key?.indices(in: shape), !Misfits.areCollected, !isTolerated,
       let first = changed.first(where: key.contains),
@@ -68,6 +69,22 @@ extension Loss {
       refusing: type.isTemporal ? .lostTime : .lostFraction,
       "two rows would get the same key in the \(type.name) column `\(shape.names[first])`",
       spelling: "give the column a finer type, or convert the values with `\(type.name.lowercased())`")
+  }
+
+  /// Refuses rows whose key stands for two instants.
+  @inline(never)
+  private static func check(
+    _ rows: [Vector], for shape: TableSnapshot, key given: [Int]?, _ repeated: RepeatedTimes
+  ) throws {
+    guard let key = try given ?? shape.key?.indices(in: shape),
+      key.contains(where: { shape.columns[$0].type.isDateTime }),
+      key.allSatisfy({ $0 < rows.count && rows[$0].count == rows[0].count })
+    else { return }
+    let stored: [Vector] = key.map { shape.columns[$0] }
+    let keys: [Vector] = try zip(key, stored).map { try rows[$0].converted(to: $1.type, scale: $1.scale) }
+    // The shape of a table on disk has no rows, and `Misfits` needs a verdict for each row by itself.
+    try repeated.requireDistinct(
+      keys, among: given == nil && !Misfits.areCollected ? stored : nil, named: key.map { shape.names[$0] })
   }
 
   /// Refuses numbers and times after strings that are all null, because that type is likely a reader's guess.

@@ -80,7 +80,6 @@ package enum Warning: String, CaseIterable, Sendable {
   case shortWindow = "short-window"
   case waitingRows = "waiting-rows"
   case idleEngine = "idle-engine"
-  case differentZones = "different-zones"
   case mixedTables = "mixed-tables"
   case ignoredTag = "ignored-tag"
   case skippedHistory = "skipped-history"

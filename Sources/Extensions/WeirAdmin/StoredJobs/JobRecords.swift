@@ -24,7 +24,7 @@ package struct JobHeader: Sendable {
     var encoder: ByteEncoder = ByteEncoder()
     let texts: [String?] = [
       id, identity.user, identity.author, identity.viewOwner, request.description, session.timeSeriesDatabase,
-      session.timeSeriesZone?.name, session.schemaCatalog,
+      session.zone.current?.name, session.schemaCatalog,
     ]
     for text in texts { encoder.add(text ?? "") }
     encoder.add(Int64(site.users.isDurable ? site.users.user(identity.user)?.created ?? 0 : 0))
@@ -73,9 +73,12 @@ package struct JobHeader: Sendable {
     session.changeIdentity { $0 = identity }
     session.timeSeriesDatabase = database.isEmpty ? nil : database
     session.schemaCatalog = schemaCatalog
+    session.zone.follow(SessionZone())
     if !zone.isEmpty {
-      session.timeSeriesZone = TimeZone.described(by: zone, on: session.site.host.disk)
-      guard session.timeSeriesZone != nil else { throw KernelError(.io, "the time zone \(zone) is not known here") }
+      guard let rules = TimeZone.stored(as: zone, on: session.site.host) else {
+        throw KernelError(.io, "the time zone \(zone) is not known here")
+      }
+      session.zone.set(rules)
     }
     var request: JobRequest = JobRequest(PortableCall(of: function, as: session), description: description)
     request.priority = priority

@@ -225,7 +225,9 @@ private final class ParquetArguments {
   func columnsToRead(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
     var (names, read) = try columns(call)
     call.session.site.notifyOnce(read.compactMap(\.notice))
-    for index in read.indices { try call.session.arrowTimes.apply(to: &read[index].field, column: names[index]) }
+    for index in read.indices {
+      try call.session.arrowTimes.apply(to: &read[index].field, column: names[index], on: zoneDisk)
+    }
     return (names, read)
   }
 

@@ -51,7 +51,7 @@ final class ArrowParts: FileParts {
       files.append(File(path: path, content: content, rowCount: rowCount))
       columns.add(path, own, hasRows: rowCount > 0)
     }
-    try columns.unite(in: session, isFar: { _, _ in false }) { column, file in
+    try columns.unite(isFar: { _, _ in false }) { column, file in
       // The query reports a column that cannot be read.
       (try? ArrowParts.read([column], of: files[file], session.site, nil)[0].hasValues) ?? true
     }
@@ -67,7 +67,7 @@ final class ArrowParts: FileParts {
   ) throws -> [Vector] {
     let fields: [ArrowField] = columns.filter { $0.rangeIndex == nil }.map(\.field)
     // `giveNotices` gives the notices of the columns that a query uses.
-    let times = ArrowTimes(zone: nil) { _ in }.noting { if $0 == .emptyStrings { observer?.note($0) } }
+    let times = ArrowTimes(zone: nil) { _ in }.noting { observer?.note($0) }
     var table: TableSnapshot?
     if !fields.isEmpty {
       // The disk of a remote session refuses the files of time zones.
@@ -102,7 +102,7 @@ final class ArrowParts: FileParts {
   }
 
   func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }
-  func giveNotices(of column: Int) throws { try columns.giveNotices(of: column) }
+  func giveNotices(of column: Int) { columns.giveNotices(of: column) }
 }
 
 extension KernelError {

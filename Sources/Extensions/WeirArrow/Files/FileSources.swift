@@ -46,9 +46,8 @@ package enum FileSources {
       files = isBlank ? try TextParts(paths, on: disk, in: session, skipsBlankFiles: false) : filled
     }
     if files.union.warning() != nil {
-      let keyed: PartlyStoredKeys? = try PartlyStoredKeys(files, in: session)
+      let keyed: PartlyStoredKeys? = try PartlyStoredKeys(files)
       if let keyed { files = keyed }
-      for warning in keyed?.warnings ?? [] { try session.warn(warning) }
       if let warning = files.union.warning(supplied: keyed?.supplied ?? [:]) { try session.warn(warning) }
     }
     return Cell(object: try FileTable(files, among: listed, threads: session.host.threads), kind: .resource)
@@ -227,7 +226,7 @@ private final class TextParts: FileParts {
 
   init(_ paths: [String], on disk: any Disk, in session: SessionContext, skipsBlankFiles: Bool) throws {
     var format = try TextFormat(for: session)
-    format.zone = session.timeSeriesZone
+    format.zone = session.zone.current
     origin = WarningOrigin(session, at: .none)
     site = session.site
     var host: Host = session.host
@@ -246,7 +245,7 @@ private final class TextParts: FileParts {
     try files.read(columns, of: files.parts[part], report: report).columns
   }
   func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }
-  func giveNotices(of column: Int) {}
+  func giveNotices(of column: Int) throws { if let error = files.mixedZones[column] { throw error } }
 
   /// A few notices and one warning stand for all parts.
   private func report(_ notices: [String], _ warning: TextWarning?) throws {

@@ -21,10 +21,10 @@ protocol FileParts: Sendable {
   func read(_ columns: [Int], of part: Int) throws -> [Vector]
   /// See `PartitionView`.
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
-  /// The zone in which a column of timestamps is read. It is empty if the files declare none, and nil for text files.
+  /// The zone that the files declare for a column of timestamps. It is empty for none, and nil for text files.
   func zone(of column: Int) -> String?
   /// Tells the user how the values of a column are changed, when a query uses it.
-  /// - Throws: `.value` when warnings are errors.
+  /// - Throws: `.value` if its times have a zone in only some files.
   func giveNotices(of column: Int) throws
 }
 

@@ -42,16 +42,15 @@ enum FolderKeys {
     return try? own.converted(to: common.columnType, "")
   }
 
-  /// A timestamp with an offset or `Z` as the wall clock of a zone, which is nil for UTC. Nil for any other text.
-  static func localTime(_ text: String, in zone: ArrowZone?) -> String? {
+  /// A timestamp with an offset or `Z` as the local time of a zone, by default the session's. Nil for any other text.
+  static func localTime(_ text: String, in zone: TimeZone? = nil) -> String? {
     Array(text.utf8).withUnsafeBufferPointer { bytes in
       guard text.hasSuffix("Z") || TemporalParser.offsetSeconds(in: bytes) != nil else { return nil }
       for type in [ElementType.timestamp, .nanotimestamp] {
-        guard let time = TemporalParser.parse(bytes, as: type, isExact: true), time != .null else { continue }
-        let second: Int64 = 1_000_000_000 / type.nanosecondsPerUnit
-        let offset: Int64 = zone?.offsetSeconds(atUTC: TemporalConversion.floorDivide(time, second)) ?? 0
-        let (local, overflows) = time.addingReportingOverflow(offset * second)
-        return overflows ? nil : Cell.integer(local, type).text
+        guard let time = TemporalParser.parse(bytes, as: type, isExact: true, zone: zone), time != .null else {
+          continue
+        }
+        return Cell.integer(time, type).text
       }
       return nil
     }

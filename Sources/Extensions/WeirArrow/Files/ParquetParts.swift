@@ -21,7 +21,6 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
   private let observer: (any ImportObserver)?
   private let disk: any Disk
   private let site: Site
-  private let hasSessionZone: Bool
 
   /// Smaller row groups go together, because each part has a fixed cost.
   private static let partRowsMin: Int = 1 << 18
@@ -32,7 +31,6 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
     self.disk = disk
     site = session.site
     observer = session.importObserver
-    hasSessionZone = session.timeSeriesZone != nil
     columns = UnitedColumns(in: session)
     var stored: [ParquetColumn] = []
     for (path, result) in zip(paths, try footers(of: paths)) {
@@ -54,7 +52,7 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
     if footers.isEmpty { _ = try parts[0].file.get() }
     guard !union.names.isEmpty else { throw KernelError.value("'\(paths[0])' has no column to read") }
     let files: [FileUnion.File] = union.files
-    try columns.unite(in: session, isFar: { $0.hasFarTimestamps(in: footers[$1]) }) {
+    try columns.unite(isFar: { $0.hasFarTimestamps(in: footers[$1]) }) {
       hasValues($0, in: files[$1].path, footers[$1])
     }
     for (file, footer) in zip(files, footers) {
@@ -126,7 +124,7 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
     return min((group.rowCount + size - 1) / size, 1 << 11)
   }
 
-  /// Whether a query on only these objects of a data set may trust the type and the zone of a column.
+  /// Whether a query on only these objects of a data set may trust the type of a column.
   func hasFinalType(_ index: Int) -> Bool {
     let own: [(column: ParquetColumn, footer: ParquetFooter)] = footers.indices.compactMap { file in
       columns.column(index, of: file).map { ($0, footers[file]) }
@@ -135,9 +133,8 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
     let mayChange: Bool =
       switch type {
       case .float, .symbol, .datetime, .timestamp: true
-      // A far time in any file makes a column of microseconds a TIMESTAMP, and the first file decides the zone.
-      case .nanotimestamp:
-        own.contains { $0.column.element.format.hasPrefix("tsu") || !hasSessionZone && $0.column.element.zone != nil }
+      // A far time in any file makes a column of microseconds a TIMESTAMP.
+      case .nanotimestamp: own.contains { $0.column.element.format.hasPrefix("tsu") }
       default: type.category == .integral || type.isDecimal
       }
     return !mayChange && !columns.hasFailed(index) && own.contains { $0.column.hasValues(in: $0.footer) != false }
@@ -172,7 +169,7 @@ final class ParquetParts: ColumnFileParts, @unchecked Sendable {
     }
   }
 
-  func giveNotices(of column: Int) throws { try columns.giveNotices(of: column) }
+  func giveNotices(of column: Int) { columns.giveNotices(of: column) }
 
   // MARK: Statistics
 

@@ -1,5 +1,5 @@
 import WeirAnalytics
-import WeirRuntime
+import WeirHost
 import WeirTables
 
 /// Files of which only some store a partition key as a column: Polars does, and pandas does not. In the others, the
@@ -15,13 +15,13 @@ struct PartlyStoredKeys: ColumnFileParts {
   let shape: TableSnapshot
   /// By column, the files whose folders give its value.
   private(set) var supplied: [Int: Set<String>] = [:]
-  /// The warnings about keys whose folders have a zone while their column has none, or the reverse.
-  private(set) var warnings: [TextWarning] = []
+  /// The errors of the keys whose folders have a zone while their column has none, or the reverse.
+  private var failures: [Int: KernelError] = [:]
   private let files: any FileParts
   private var keys: [Int: Key] = [:]
 
   /// Nil if the files have no such key.
-  init?(_ files: any FileParts, in session: SessionContext) throws {
+  init?(_ files: any FileParts) throws {
     guard files.hasFolderKeys else { return nil }
     self.files = files
     let paths: [String] = files.paths
@@ -33,14 +33,10 @@ struct PartlyStoredKeys: ColumnFileParts {
       let isStored: Bool = lacking.count < files.union.files.count { $0.hasRows }
       var own: [String] = paths.indices.map { parts.contains($0) ? texts[$0] : "" }
       if isStored, columns[column].type.hasDate, columns[column].type != .date {
-        let stored: String? = files.zone(of: column)
-        if let stored, let warning = try Self.zoneWarning(of: column, in: files, zone: stored, keys: own) {
-          warnings.append(warning)
+        failures[column] = try files.zone(of: column).flatMap {
+          try Self.mixedZones(of: column, in: files, zone: $0, keys: own)
         }
-        let name: String = (stored?.isEmpty == false ? stored : session.timeSeriesZone?.name) ?? ""
-        // A query that reads the column reports an unknown zone.
-        let zone: ArrowZone? = try? ArrowZone(name, on: session.site.host.disk)
-        own = own.map { FolderKeys.localTime($0, in: zone) ?? $0 }
+        own = own.map { FolderKeys.localTime($0) ?? $0 }
       }
       guard !parts.isEmpty, let values = try FolderKeys.values(own, beside: isStored ? columns[column] : nil) else {
         continue
@@ -55,11 +51,11 @@ struct PartlyStoredKeys: ColumnFileParts {
   }
 
   /// - Parameter keys: the text of each part whose folder gives the value.
-  private static func zoneWarning(
+  private static func mixedZones(
     of column: Int, in files: any FileParts, zone: String, keys: [String]
-  ) throws -> TextWarning? {
+  ) throws -> KernelError? {
     let all: [FileUnion.File] = files.union.files
-    let part: Int? = keys.firstIndex { !$0.isEmpty && (FolderKeys.localTime($0, in: nil) == nil) != zone.isEmpty }
+    let part: Int? = keys.firstIndex { !$0.isEmpty && (FolderKeys.localTime($0, in: .utc) == nil) != zone.isEmpty }
     guard let path = part.map({ files.paths[$0] }) else { return nil }
     let firstFiles: [Int?] = [
       all.firstIndex { $0.hasRows && $0.index(of: column) != nil }, all.firstIndex { $0.path == path },
@@ -67,7 +63,7 @@ struct PartlyStoredKeys: ColumnFileParts {
     let declarations: [FileUnion.Declaration] = [zone, zone.isEmpty ? "UTC" : ""].map {
       FileUnion.Declaration(files.shape.columns[column], zone: $0)
     }
-    return try files.union.choose(column, among: declarations) { firstFiles[$0] }.warning
+    return try files.union.choose(column, among: declarations) { firstFiles[$0] }.failure
   }
 
   var union: FileUnion { files.union }
@@ -76,7 +72,11 @@ struct PartlyStoredKeys: ColumnFileParts {
   var readsSingleColumns: Bool { (files as? any ColumnFileParts)?.readsSingleColumns == true }
   var readsAhead: Bool { (files as? any ColumnFileParts)?.readsAhead != false }
   func rowCount(of part: Int) throws -> Int { try files.rowCount(of: part) }
-  func giveNotices(of column: Int) throws { try files.giveNotices(of: column) }
+
+  func giveNotices(of column: Int) throws {
+    if let failure = failures[column] { throw failure }
+    try files.giveNotices(of: column)
+  }
 
   func read(_ columns: [Int], of part: Int) throws -> [Vector] {
     try zip(columns, try files.read(columns, of: part)).map { try completed($1, column: $0, of: part) }

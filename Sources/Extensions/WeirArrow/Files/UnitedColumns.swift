@@ -13,10 +13,7 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
   /// The messages for a query that reads a column.
   private struct Messages {
     var notices: [String] = []
-    var warning: (warning: TextWarning, origin: WarningOrigin)?
     var failure: KernelError?
-    var losesUTC: Bool = false
-    var droppedZone: (name: String, origin: WarningOrigin)?
   }
 
   /// A column for each type that has occurred, which spares the others the work of `declaration(of:)`.
@@ -31,18 +28,14 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
   private var fileLayouts: [Int] = []
   private var messages: [Int: Messages] = [:]
   private let site: Site
-  private let observer: (any ImportObserver)?
-  private let sessionZone: String?
-  private let droppedZones: DroppedZones
+  private let sessionZone: SessionZone
   private let widened: WidenedColumns
   /// The keys that `widened` had at the start.
   private let widenedKeys: Set<String>
 
   init(in session: SessionContext) {
     site = session.site
-    observer = session.importObserver
-    sessionZone = session.timeSeriesZone?.name
-    droppedZones = session.droppedZones
+    sessionZone = session.zone
     widened = session.widenedColumns
     widenedKeys = widened.all
   }
@@ -78,24 +71,24 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
   ///   - isFar: whether a file shows that its microseconds lie beyond the years of NANOTIMESTAMP.
   ///   - hasValues: whether a column of a file has a value that is not null.
   mutating func unite(
-    in session: SessionContext, isFar: (Column, _ file: Int) -> Bool, hasValues: (Column, _ file: Int) throws -> Bool
+    isFar: (Column, _ file: Int) -> Bool, hasValues: (Column, _ file: Int) throws -> Bool
   ) throws {
     var known: Known = []
     var empties: [Vector] = []
     for index in union.names.indices {
       widen(index, isFar: isFar)
       var choice: FileUnion.Choice?
-      do { choice = try choose(index, &known, hasValues: hasValues) } catch let error as KernelError
-        where error.kind != .interrupted
-      {
+      do {
+        choice = try choose(index, &known, hasValues: hasValues)
+        if let name = choice?.zone, !name.isEmpty, choice?.failure == nil {
+          sessionZone.adopt(try sessionZone.current ?? TimeZone.ofArrow(name, on: site.host.disk))
+        }
+      } catch let error as KernelError where error.kind != .interrupted {
         messages[index] = Messages(failure: error)
       }
       if let failure = choice?.failure { messages[index] = Messages(failure: failure) }
-      if let warning = choice?.warning {
-        messages[index, default: Messages()].warning = (warning, WarningOrigin(session, at: .none))
-      }
       empties.append(try choice?.empty.sharingHeader() ?? .empty(.double))
-      try apply(choice, type: empties[index].columnType, to: index, in: session)
+      try apply(type: empties[index].columnType, to: index)
     }
     shape = TableSnapshot(differentNames: union.names, columns: empties)
   }
@@ -155,36 +148,24 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
     // The zone may be unknown here, which matters only if it is chosen.
     var plain: Column = column
     plain.field.values.format = String(values.format.prefix(4))
-    let name: String = sessionZone ?? (ArrowZone.utcNames.contains(zone) ? "UTC" : zone)
+    let name: String = sessionZone.current != nil || TimeZone.arrowNamesOfUTC.contains(zone) ? "UTC" : zone
     return FileUnion.Declaration(try plain.emptyVector(on: site.host.disk), zone: name)
   }
 
-  private mutating func apply(
-    _ choice: FileUnion.Choice?, type: ColumnType, to index: Int, in session: SessionContext
-  )
-    throws
-  {
-    var dropped: String?
-    var (notices, losesUTC): (Set<String>, Bool) = ([], false)
+  private mutating func apply(type: ColumnType, to index: Int) throws {
+    var notices: Set<String> = []
     for layout in layouts.indices where index < layouts[layout].count {
       layouts[layout][index]?.type = type
       if let notice = layouts[layout][index]?.notice { notices.insert(notice) }
       guard var field = layouts[layout][index]?.field, field.values.format.utf8.first == UInt8(ascii: "t") else {
         continue
       }
-      if field.values.zone != nil, let zone = choice?.zone {
-        field.values.format = field.values.format.prefix(4) + zone
-      }
-      var times = ArrowTimes(zone: sessionZone) { notices.insert(choice?.zoneNotice ?? $0) }
-      times.noteZone = { dropped = $0 }
-      try times.noting { _ in losesUTC = true }.apply(to: &field, column: union.names[index])
+      // Files without values leave the session without a zone.
+      if field.values.zone != nil { field.values.targetZone = sessionZone.current ?? .utc }
+      try ArrowTimes(zone: nil) { notices.insert($0) }.apply(to: &field, column: union.names[index], on: site.host.disk)
       layouts[layout][index]?.field = field
     }
-    if let notice = choice?.zoneNotice { notices.insert(notice) }
-    guard losesUTC || !notices.isEmpty else { return }
-    messages[index, default: Messages()].notices = notices.sorted()
-    messages[index]?.losesUTC = losesUTC
-    messages[index]?.droppedZone = dropped.map { ($0, WarningOrigin(session, at: .none)) }
+    if !notices.isEmpty { messages[index, default: Messages()].notices = notices.sorted() }
   }
 
   // MARK: Reading
@@ -228,16 +209,7 @@ struct UnitedColumns<Column: DeclaredColumn>: Sendable {
   }
 
   /// Tells the user how the values of a column are changed.
-  /// - Throws: `.value` when warnings are errors.
-  func giveNotices(of index: Int) throws {
-    guard let own = messages[index] else { return }
-    site.notifyOnce(own.notices)
-    if own.losesUTC { observer?.note(.utcZone) }
-    if let (name, origin) = own.droppedZone, let text = droppedZones.add(try .named(name, on: site.host.disk)) {
-      try origin.warn(.differentZones, text, hint: DroppedZones.hint)
-    }
-    if let (warning, origin) = own.warning { try origin.warn(warning.kind, warning.text, hint: warning.hint) }
-  }
+  func giveNotices(of index: Int) { site.notifyOnce(messages[index]?.notices ?? []) }
 }
 
 extension ArrowField {

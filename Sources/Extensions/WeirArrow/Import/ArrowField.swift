@@ -26,6 +26,8 @@ struct ArrowField {
   /// The type of the dictionary's values, if the array holds indices. At most one element.
   var dictionary: [ArrowField] = []
 
+  /// The zone whose local times the instants become; nil for their own `zone`.
+  var targetZone: TimeZone?
   var milliseconds = Milliseconds.ifNeeded
   /// Whether numbers are read as `widerType`.
   var isWidened: Bool = false

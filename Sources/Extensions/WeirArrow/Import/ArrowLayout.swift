@@ -13,7 +13,7 @@ enum ArrowLayout {
   /// Numbers that become `ArrowField.widerType`.
   case widened(isUnsigned: Bool)
   /// 64-bit counts of a unit of time. They are shifted into `zone`, multiplied by `factor` and divided by `divisor`.
-  case time(unitsPerSecond: Int64, zone: ArrowZone?, factor: Int64, divisor: Int64)
+  case time(unitsPerSecond: Int64, zone: TimeZone?, factor: Int64, divisor: Int64)
   /// 64-bit counts of months since January 1970.
   case months
   /// Decimals of so many bytes.
@@ -31,12 +31,13 @@ enum ArrowLayout {
     let parts = field.format.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let parameter = parts.count > 1 ? String(parts[1]) : ""
     if parts[0] == "d" { return try decimal(parameter) }
+    let target: TimeZone? = try field.zone.map { try field.targetZone ?? TimeZone.ofArrow($0, on: disk) }
+    let zone: TimeZone? = target?.isUTC == true ? nil : target
     if field.milliseconds != .ifNeeded, let units = timestampUnitsPerSecond[parts[0]] {
-      let zone = try ArrowZone(parameter, on: disk)
       let (factor, divisor) = (max(1000 / units, 1), max(units / 1000, 1))
       return (.time(unitsPerSecond: units, zone: zone, factor: factor, divisor: divisor), .timestamp, 0)
     }
-    guard let (layout, type) = try plain(parts[0], parameter) ?? temporal(parts[0], parameter, disk) else {
+    guard let (layout, type) = plain(parts[0], parameter) ?? temporal(parts[0], zone) else {
       let names = ["+s": "a struct", "+m": "a map", "+u": "a union", "+r": "run-end encoding", "ti": "an interval"]
       let kind = names[String(field.format.prefix(2))] ?? "the Arrow format '\(field.format)'"
       throw KernelError.type("Weir has no type for \(kind); convert or drop the column")
@@ -82,26 +83,24 @@ enum ArrowLayout {
     }
   }
 
-  private static func temporal(
-    _ code: Substring, _ zone: String, _ disk: any Disk
-  ) throws -> (ArrowLayout, ElementType)? {
-    func time(_ unitsPerSecond: Int64 = 1, factor: Int64 = 1, divisor: Int64 = 1) throws -> ArrowLayout {
-      .time(unitsPerSecond: unitsPerSecond, zone: try ArrowZone(zone, on: disk), factor: factor, divisor: divisor)
+  private static func temporal(_ code: Substring, _ zone: TimeZone?) -> (ArrowLayout, ElementType)? {
+    func time(_ unitsPerSecond: Int64 = 1, factor: Int64 = 1, divisor: Int64 = 1) -> ArrowLayout {
+      .time(unitsPerSecond: unitsPerSecond, zone: zone, factor: factor, divisor: divisor)
     }
     switch code {
     case "tdD": return (.signed, .date)
-    case "tdm": return (try time(divisor: 86_400_000), .date)
+    case "tdm": return (time(divisor: 86_400_000), .date)
     case "tts": return (.signed, .second)
     case "ttm": return (.signed, .time)
-    case "ttu": return (try time(factor: 1000), .nanotime)
+    case "ttu": return (time(factor: 1000), .nanotime)
     case "ttn": return (.signed, .nanotime)
-    case "tss": return (try time(), .datetime)
-    case "tsm": return (try time(1000), .timestamp)
-    case "tsu": return (try time(1_000_000, factor: 1000), .nanotimestamp)
-    case "tsn": return (try time(1_000_000_000), .nanotimestamp)
-    case "tDs": return (try time(factor: 1_000_000_000), .long)
-    case "tDm": return (try time(factor: 1_000_000), .long)
-    case "tDu": return (try time(factor: 1000), .long)
+    case "tss": return (time(), .datetime)
+    case "tsm": return (time(1000), .timestamp)
+    case "tsu": return (time(1_000_000, factor: 1000), .nanotimestamp)
+    case "tsn": return (time(1_000_000_000), .nanotimestamp)
+    case "tDs": return (time(factor: 1_000_000_000), .long)
+    case "tDm": return (time(factor: 1_000_000), .long)
+    case "tDu": return (time(factor: 1000), .long)
     case "tDn": return (.signed, .long)
     default: return nil
     }
@@ -116,39 +115,6 @@ enum ArrowLayout {
       })
     else { throw KernelError.type("a decimal has at most 38 digits and no negative scale, got decimal(\(parameter))") }
     return (.decimal(numbers[2] / 8), type, numbers[1])
-  }
-}
-
-/// The zone of an Arrow timestamp.
-enum ArrowZone {
-  case offset(seconds: Int)
-  case named(TimeZone)
-
-  static let utcNames = ["", "UTC", "Etc/UTC", "Z", "+00:00", "-00:00", "+0000", "+00"]
-
-  /// Nil for no zone and for UTC.
-  /// - Parameter name: a name of the zone database, or an offset such as `+08:00`, `+0800` or `+08`.
-  /// - Throws: `.value` for an unknown zone.
-  init?(_ name: String, on disk: any Disk) throws {
-    guard !ArrowZone.utcNames.contains(name) else { return nil }
-    let digits = name.utf8.dropFirst().filter { $0 != UInt8(ascii: ":") }.map { Int($0) - 48 }
-    if name.first == "+" || name.first == "-", [2, 4, 6].contains(digits.count), digits.allSatisfy((0...9).contains) {
-      let seconds = zip(digits, [36_000, 3600, 600, 60, 10, 1]).reduce(0) { $0 + $1.0 * $1.1 }
-      self = .offset(seconds: name.first == "-" ? -seconds : seconds)
-    } else if let zone = TimeZone.named(name, on: disk) {
-      self = .named(zone)
-    } else {
-      throw KernelError.value("the time zone '\(name)' is not known; is tzdata installed?")
-    }
-  }
-
-  func offsetSeconds(atUTC seconds: Int64) -> Int64 {
-    // The rules of a zone compute with years, which must not overflow.
-    let limit: Int64 = 1 << 40
-    switch self {
-    case .offset(let offset): return Int64(offset)
-    case .named(let zone): return Int64(zone.offsetSeconds(atUTC: min(max(seconds, -limit), limit)))
-    }
   }
 }
 

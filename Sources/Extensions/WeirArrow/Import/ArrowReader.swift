@@ -36,7 +36,7 @@ package final class ArrowReader {
 
   private convenience init(_ schema: ArrowSchema, _ times: ArrowTimes?, on host: Host) throws {
     var field = try ArrowField(schema)
-    try times?.apply(to: &field, column: field.name)
+    try times?.apply(to: &field, column: field.name, on: host.disk)
     try self.init(field, on: host, keepsIndex: false, noteLoss: times?.noteLoss)
   }
 

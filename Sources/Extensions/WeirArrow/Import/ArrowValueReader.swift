@@ -120,11 +120,11 @@ struct ArrowValueReader {
   }
 
   private func times(
-    _ transfer: ArrowTransfer, _ unitsPerSecond: Int64, _ zone: ArrowZone?, _ factor: Int64, _ divisor: Int64
+    _ transfer: ArrowTransfer, _ unitsPerSecond: Int64, _ zone: TimeZone?, _ factor: Int64, _ divisor: Int64
   ) throws {
     if zone == nil, factor == 1, divisor == 1, type.storage == .int64 { return try signed(transfer) }
     @inline(__always) func local(_ time: Int64) -> (value: Int64, fits: Bool) {
-      let offset = zone?.offsetSeconds(atUTC: TemporalConversion.floorDivide(time, unitsPerSecond)) ?? 0
+      let offset = zone?.importedOffset(at: time, unitsPerSecond: unitsPerSecond) ?? 0
       let shifted = time.addingReportingOverflow(offset &* unitsPerSecond)
       let scaled = shifted.partialValue.multipliedReportingOverflow(by: factor)
       return (scaled.partialValue, !shifted.overflow && !scaled.overflow && scaled.partialValue != .min)

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 // The ranges of values that a file's footer states.
@@ -76,7 +77,8 @@ extension ParquetColumn {
     case _ where field.format.hasPrefix("ts") && leaf.unitsPerSecond >= 1000 && type.hasDate:
       let milliseconds = TemporalConversion.floorDivide(number, Int64(leaf.unitsPerSecond / 1000))
       guard milliseconds.magnitude < 1 << 48 else { break }
-      let margin = ArrowZone.utcNames.contains(field.zone ?? "") ? 0 : Self.zoneMillisecondsMax
+      let isUTC: Bool = field.targetZone?.isUTC ?? TimeZone.arrowNamesOfUTC.contains(field.zone ?? "")
+      let margin = isUTC ? 0 : Self.zoneMillisecondsMax
       let rest: Int64 = leaf.unitsPerSecond > 1000 ? 1 : 0
       return try Cell.integer(milliseconds + (isHigh ? margin + rest : -margin), .timestamp).castScalar(to: type)
     default: break

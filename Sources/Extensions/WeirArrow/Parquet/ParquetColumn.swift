@@ -150,7 +150,7 @@ struct ParquetColumn: DeclaredColumn {
     if zone.isEmpty {
       if field.format == "ttu" { field.format = "tDu" }
     } else if field.format.hasPrefix("ts"), leaf.isUTC || leaf.physical == .int96,
-      (try? ArrowZone(zone, on: disk)) != nil
+      (try? TimeZone.ofArrow(zone, on: disk)) != nil
     {
       field.format = field.format.prefix(4) + zone
     }

@@ -189,9 +189,7 @@ struct ParquetReader {
 extension SessionContext {
   /// The rules for the times of Parquet files.
   var arrowTimes: ArrowTimes {
-    var times = ArrowTimes(zone: timeSeriesZone?.name) { [site] in site.notifyOnce([$0]) }
-    times.noteZone = { try self.note(try .named($0, on: self.site.host.disk)) }
-    return times.noting { self.importObserver?.note($0) }
+    ArrowTimes(zone: zone) { [site] in site.notifyOnce([$0]) }.noting { self.importObserver?.note($0) }
   }
 }
 

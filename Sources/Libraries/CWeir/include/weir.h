@@ -108,7 +108,7 @@ typedef struct weir_options {
 /* Opens a session in a new workspace. `options` may be NULL. The session runs scripts on a thread of its own. */
 int weir_open(const weir_options *options, weir_session **session);
 /* Opens another session in the workspace of `other`: they share databases, shared tables, subscriptions and jobs.
- * It starts with the time zone that the last task of `other` has left, and has the policy of `other`. */
+ * It starts with the time zone that `other` has, and has the policy of `other`. */
 int weir_open_beside(weir_session *other, weir_session **session);
 /* weir_open_beside for an independent user of the workspace, which inherits nothing from `other`, no policy either. */
 int weir_join(weir_session *other, weir_session **session);
@@ -330,7 +330,8 @@ int weir_export_array(weir_value *value, struct ArrowSchema *schema, struct Arro
 /* Exports a table or vector in batches of at most `rows` rows. Each batch is read and converted when it is asked for. */
 int weir_export_batches(weir_value *value, size_t rows, struct ArrowArrayStream *stream);
 /* Copies a stream of structs into a table, any other stream into a vector. Releases the stream, also after a failure.
- * `session` may be NULL. It gets the error and the notices, and timestamps with a zone follow its `set timezone`. */
+ * `session` may be NULL. It gets the error and the notices. Timestamps with a zone become local times of the session's
+ * zone; a session without one adopts theirs. */
 int weir_import_stream(struct ArrowArrayStream *stream, weir_value **result, weir_session *session);
 /* Copies one array in the same way, and releases it and its schema. */
 int weir_import_array(struct ArrowSchema *schema, struct ArrowArray *array, weir_value **result,

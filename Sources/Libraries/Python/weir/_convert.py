@@ -185,8 +185,14 @@ def _timestamp(value: datetime.datetime, session: c_void_p) -> Handle:
     number = nanoseconds if is_near else nanoseconds // 10**6
     if offset is None:
         return _integer("NANOTIMESTAMP" if is_near else "TIMESTAMP", number, value)
-    zone = datetime.timezone(offset).tzname(None).removeprefix("UTC") or "UTC"
+    zone = _zone_name(value.tzinfo) or datetime.timezone(offset).tzname(None).removeprefix("UTC") or "UTC"
     return _from_list([number], {int}, f"ts{'n' if is_near else 'm'}:{zone}", session).element(0)
+
+
+def _zone_name(zone: datetime.tzinfo | None) -> str | None:
+    """The name of a zone of zoneinfo, pytz or dateutil. A session that adopts the zone needs its rules."""
+    name = getattr(zone, "key", None) or getattr(zone, "zone", None)
+    return name or str(getattr(zone, "_filename", "")).partition("/zoneinfo/")[2] or None
 
 
 def _nanoseconds(span: datetime.timedelta) -> int:

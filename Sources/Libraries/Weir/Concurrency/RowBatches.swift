@@ -27,13 +27,13 @@ public struct RowBatches: AsyncSequence, Sendable {
     fileprivate let lease: RowFeed.Lease
     /// The lease of the sequence, which may be gone before the loop ends.
     fileprivate let outer: RowFeed.Lease
-    fileprivate let times: ColumnOrigin?
+    fileprivate let zone: SessionZone
 
     /// - Throws: `CancellationError`; `WeirError` of kind `runtime` when a script has ended the subscription or
     ///   dropped the table, and when the session was closed before all its rows had come.
     public mutating func next() async throws -> Rows? {
       guard let rows = try await lease.feed.next() else { return nil }
-      guard let times else { return rows }
+      guard let times = ColumnOrigin.ofTimes(in: zone) else { return rows }
       var table = rows.table
       var origins = table.columns.map { $0.type.hasDate ? times : nil }
       for index in origins.indices where lease.feed.hasInstants {
@@ -50,11 +50,11 @@ public struct RowBatches: AsyncSequence, Sendable {
   public static let defaultCapacity = 100_000
 
   let lease: RowFeed.Lease
-  /// The zone of the times of a time-series table; nil for UTC, and for other tables.
-  var times: ColumnOrigin?
+  /// The zone of the subscriber.
+  let zone: SessionZone
 
   public func makeAsyncIterator() -> AsyncIterator {
-    AsyncIterator(lease: RowFeed.Lease(lease.feed), outer: lease, times: times)
+    AsyncIterator(lease: RowFeed.Lease(lease.feed), outer: lease, zone: zone)
   }
 
   /// Gives the subscription row by row: see ``Rows/decode(_:)``.

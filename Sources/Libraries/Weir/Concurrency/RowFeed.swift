@@ -159,8 +159,9 @@ extension Session {
     let feed = RowFeed(reader, in: workspace)
     feeds.removeAll(where: \.isClosed)
     feeds.append(feed)
-    let isTimeSeries = node == nil && context.shared.value(table) == nil
-    return RowBatches(lease: RowFeed.Lease(feed), times: isTimeSeries ? ColumnOrigin.ofTimes(in: context) : nil)
+    // A session without a zone may still adopt one for the rows that it writes.
+    let zone: SessionZone = context.zone.current == nil ? context.zone : SessionZone(context.zone.inherited)
+    return RowBatches(lease: RowFeed.Lease(feed), zone: zone)
   }
 
   /// Ends the subscriptions, when the session's rows have passed the handlers and engines on their way to them.

@@ -25,6 +25,12 @@ extension Field {
       guard wanted == .blob, let bytes = BinaryText.bytes(of: text) else { return nil }
       self = .bytes(bytes)
     case (.null?, .emptyText): self = .text("")
+    case (.timestamp(let own)?, .zone(let zone)) where wanted == .timestamp:
+      // A date stands for its midnight, which needs a finer unit in UTC.
+      var time: Timestamp = own.unit == .nanosecond ? own : own.converted(to: .millisecond) ?? own
+      let seconds: Int64 = Int64(clamping: time.nanoseconds.roundedDown(by: .datetime))
+      time.offsetSeconds = Int32(clamping: seconds - zone.utcSeconds(ofLocal: seconds))
+      self = .timestamp(time)
     case (.timestamp(var time)?, _):
       time.offsetSeconds = origin.offsetSeconds(in: column, at: row)
       self = .timestamp(time)
@@ -46,23 +52,16 @@ extension Field {
 /// The origins of the time-series results of the running statement.
 struct SelectedColumns {
   private var columns: [(shown: Vector, origin: ColumnOrigin)] = []
-  /// Whether the session has had such a result at all.
-  private var hasSelected = false
 
-  mutating func note(_ selected: [(shown: Vector, origin: ColumnOrigin)]) {
-    columns = selected
-    hasSelected = true
-  }
+  mutating func note(_ selected: [(shown: Vector, origin: ColumnOrigin)]) { columns = selected }
 
-  mutating func endStatement() { if hasSelected { columns = [] } }
+  mutating func endStatement() { if !columns.isEmpty { columns = [] } }
 
   /// The origin of each column of a table, or of a vector or scalar; nil for a value that no time-series query gave.
   func origins(of value: borrowing Cell, in session: SessionContext) -> [ColumnOrigin?]? {
-    guard hasSelected else { return nil }
+    guard !columns.isEmpty else { return nil }
     let table = value.table?.snapshot
-    // Times that the script language has rearranged or kept are still those of the session's zone.
-    let hasTimes = columns.contains { $0.shown.type.hasDate } || table?.isTimeSeries == true
-    let zone = hasTimes ? ColumnOrigin.ofTimes(in: session) : nil
+    let zone = ColumnOrigin.ofTimes(in: session.zone)
     func origin(of column: Vector) -> ColumnOrigin? {
       let same = columns.first { known in
         known.shown.type == column.type && known.shown.count == column.count && !column.isEmpty

@@ -58,13 +58,15 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
   /// A table with a row for each record, and a column for each key. A key that a record leaves out is null.
   /// - Throws: `WeirError` of kind `type` for a property that no column can hold, `shape` without any record.
   public init(encoding records: some Sequence<some Encodable>) throws {
-    let table = try WeirError.catching {
+    let (table, origins) = try WeirError.catching { () -> (TableSnapshot, [ColumnOrigin?]?) in
       let draft = try TableDraft(like: nil, takesOtherColumns: true)
       try draft.add(records)
       guard !draft.names.isEmpty else { throw KernelError.shape("a table needs a record that tells its columns") }
-      return try draft.finished()
+      let table: TableSnapshot = try draft.finished()
+      return (table, draft.origins(of: table))
     }
     self.init(table)
+    self.origins = origins
   }
 
   public var columnNames: [String] { table.names }

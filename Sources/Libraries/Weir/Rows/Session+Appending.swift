@@ -32,6 +32,7 @@ extension Session {
   private func append(_ records: some Sequence<some Encodable>, to target: any RowTarget, named name: String) throws {
     let shape = try target.writtenColumns()
     let draft = try TableDraft(like: shape, takesOtherColumns: false)
+    draft.zone = context.zone
     try draft.add(records)
     guard draft.rowCount > 0 else { return }
     let count = try target.append(try target.columns(for: try draft.finished(), named: name))

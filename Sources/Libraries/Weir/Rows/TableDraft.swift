@@ -9,7 +9,7 @@ final class TableDraft {
     var fields: [Field] = []
     var swiftType: Any.Type = Field.self
     var declared: ValueType?
-    /// Whether it has had an instant. Its times are then in UTC.
+    /// Whether it has had an instant. Without a `zone`, its times are then in UTC.
     var hasInstants = false
     /// Whether it has had a time without a zone.
     var hasLocalTimes = false
@@ -31,6 +31,17 @@ final class TableDraft {
   private var failure: WeirError?
   /// The time-series table that gets the rows; nil for an ordinary one.
   var series: RecordTarget?
+
+  /// The zone of the session that gets the rows of an ordinary table; nil keeps instants in UTC.
+  var zone: SessionZone?
+
+  /// For each column of `finished`, its instants if it has no other times.
+  func origins(of table: TableSnapshot) -> [ColumnOrigin?]? {
+    let origins: [ColumnOrigin?] = zip(columns, table.columns).map { own, values in
+      own.hasInstants && !own.hasLocalTimes && values.type.isDateTime ? .instants(values) : nil
+    }
+    return origins.contains { $0 != nil } ? origins : nil
+  }
 
   /// The columns with instants for a time-series table, in small letters.
   var utcColumns: Set<String> { Set(columns.indices.filter { columns[$0].hasInstants }.map { names[$0].lowercased() }) }
@@ -110,12 +121,16 @@ final class TableDraft {
     if case .decimal = field, series == nil, Element.fieldType == .long {
       throw WeirError(.range, "\(location(column)): \(field.shortText) is out of the range of LONG")
     }
+    if case .timestamp(let time) = field {
+      if time.inUTC == nil { columns[column].hasLocalTimes = true } else { columns[column].hasInstants = true }
+      field = field.local(in: zone)
+    }
     if series != nil { field = try seriesField(field, column) }
     if let vector = columns[column].vector { return try append(field, Element.self, to: vector, column) }
     columns[column].fields.append(field)
     // A tag gets all digits of an instant, bytes as their text, and integers in a type that has all of them.
-    guard let declared = Element.fieldType, !columns[column].hasInstants, !columns[column].isBinary,
-      series == nil || declared.elementType.category != .integral
+    guard let declared = Element.fieldType, !columns[column].isBinary,
+      series == nil || declared.elementType.category != .integral && !columns[column].hasInstants
     else { return }
     let isUniform = columns[column].declared == nil || columns[column].swiftType == Element.self
     columns[column].declared = columns[column].declared ?? declared
@@ -126,13 +141,11 @@ final class TableDraft {
   private func seriesField(_ field: Field, _ column: Int) throws -> Field {
     switch field {
     case .bytes(let bytes) where columns[column].isBinary: return .text(BinaryText.text(of: bytes))
-    case .timestamp(let time):
-      let instant = time.inUTC
-      if instant == nil { columns[column].hasLocalTimes = true } else { columns[column].hasInstants = true }
+    case .timestamp:
       if columns[column].hasInstants, columns[column].hasLocalTimes, series?.showsUTC == false {
         throw WeirError(.type, "\(location(column)): a column takes instants, or times without a zone, but not both")
       }
-      return .timestamp(instant ?? time)
+      return field
     case .integer(let number) where number < 0:
       if let vector = columns[column].vector, vector.type.category == .integral,
         Cell.checked(number, vector.type) == nil, Cell.checked(number + 1, vector.type) != nil

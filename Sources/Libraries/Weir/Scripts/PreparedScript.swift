@@ -64,7 +64,7 @@ extension Session {
       try unit.run(in: context) { (index: Int, exactForm: inout Cell) throws -> Cell in
         let bound = try value(index)
         exactForm = bound.exactForm
-        return try bound.argument()
+        return try bound.withLocalColumns(in: context).argument()
       }
     }
   }

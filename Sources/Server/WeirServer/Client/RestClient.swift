@@ -51,6 +51,7 @@ package final class RestClient {
     let runner = RestRunner(print: { _ in })
     let session: SessionContext = SessionFactory(catalog: other.catalog).makeSession(at: other.site, output: runner)
     session.prefersTimeSeries = true
+    session.adoptLocalZone()
     name = "the data directory"
     exchange = { text in
       do {

@@ -109,8 +109,8 @@ final class RestDialogue: SocketDialogue, @unchecked Sendable {
     for option in request.argument("options")?.elements ?? [] {
       let value = option.member("value")?.text
       switch option.member("option")?.number {
-      case "-1": session.remote.context.timeSeriesZone = nil
-      case "1": session.remote.context.timeSeriesZone = try port.zone(named: value)
+      case "-1": session.use(zone: nil)
+      case "1": session.use(zone: try port.zone(named: value))
       case "0": continue
       case "2": session.listing?.userAddress = value ?? ""
       case "3": session.listing?.application = value ?? ""

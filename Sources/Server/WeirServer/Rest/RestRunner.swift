@@ -48,9 +48,9 @@ final class RestRunner: OutputSink {
         if value.form == .vector, let vector = value.vector { vector.sharingHeader() } else {
           try isPlain ? Vector.repeating(value, count: 1) : StringVector([RestColumn.printed(value)])
         }
-      return [try RestColumn("value", values, zone: session.host.clock.localZone)]
+      return [try RestColumn("value", values, zone: session.seriesZone)]
     }
-    let zone = (table.isTimeSeries ? session.timeSeriesZone : nil) ?? session.host.clock.localZone
+    let zone = session.seriesZone
     guard let declarations = declared.columns(of: table) else {
       var columns = try zip(table.names, table.columns).map { try RestColumn($0, $1.sharingHeader(), zone: zone) }
       // Tools expect a string in the note of every column that `describe` lists.

@@ -18,6 +18,7 @@ final class RestSession: Sendable {
     remote = port.server.makeSession(for: client, output: runner)
     connections = ClientConnections.of(remote.context)
     remote.context.prefersTimeSeries = true
+    use(zone: nil)
   }
 
   /// - Throws: `RestFailure.authentication`, after the delay; `.interrupted` when the server stops.
@@ -45,7 +46,13 @@ final class RestSession: Sendable {
   ///   - zone: nil for the server's.
   func use(database: String, zone: TimeZone?) {
     remote.context.timeSeriesDatabase = database.isEmpty ? nil : SeriesSite.of(remote.context).databaseName(database)
-    remote.context.timeSeriesZone = zone
+    use(zone: zone)
+  }
+
+  /// A connection never adopts a zone, because a pool gives it to unrelated requests.
+  /// - Parameter zone: nil for the server's.
+  func use(zone: TimeZone?) {
+    remote.context.zone.set(zone ?? remote.context.host.clock.localZone, isNamed: zone != nil)
   }
 
   /// The row of a WebSocket in `show connections`; nil before its login and after its end.

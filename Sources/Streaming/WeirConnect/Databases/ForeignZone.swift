@@ -6,7 +6,7 @@ struct ForeignZone: Sendable {
   let name: String
   /// Nil when the offsets are unknown.
   let rules: TimeZone?
-  /// Whether the script has set the zone. Its times are then not converted.
+  /// Whether the script has set the zone, and so knows it.
   let isSetByScript: Bool
 
   static let utc: ForeignZone = ForeignZone("UTC")
@@ -21,11 +21,6 @@ struct ForeignZone: Sendable {
     // Paths and these words mean something only on the server's machine.
     let isPortable: Bool = !["SYSTEM", "localtime", ""].contains(name) && !"/:".contains(name.prefix(1))
     rules = isPortable ? TimeZone.described(by: rule ?? name, on: Host.system.disk) : nil
-  }
-
-  /// Whether its clocks show the time of another zone, in winter and in summer.
-  func agrees(with other: TimeZone) -> Bool {
-    [1_735_689_600, 1_751_328_000].allSatisfy { rules?.offsetSeconds(atUTC: $0) == other.offsetSeconds(atUTC: $0) }
   }
 }
 

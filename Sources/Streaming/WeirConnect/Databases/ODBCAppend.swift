@@ -145,29 +145,24 @@ final class ODBCAppend: @unchecked Sendable {
 
   /// Makes a column for instants get those that the session's clocks mean.
   private func convertTimes(at index: Int, for own: ForeignZone, _ call: borrowing Call) throws {
-    let given: TimeZone? = own.isSetByScript ? nil : call.session.timeSeriesZone
-    let sendsUTC: Bool = given != nil && link.product == .postgresql
-    let target: TimeZone? = sendsUTC ? .utc : own.rules
+    guard !own.isSetByScript || own.rules != nil else { return }
+    let session: SessionContext = call.session
+    let source: TimeZone = session.zone.adopt((own.isSetByScript ? own.rules : nil) ?? session.host.clock.localZone)
+    let sendsUTC: Bool = link.product == .postgresql
     let name: String = targets[index].column.name
-    let meant: TimeZone = call.session.timeSeriesZone ?? call.session.host.clock.localZone
-    if given == nil || target == nil, !own.agrees(with: meant), !own.isSetByScript {
-      try call.warn(
-        .lostZone, "the column `\(name)` takes the times in the connection's zone '\(own.name)', not in \(meant.name)",
-        hint: given == nil
-          ? "name their zone with `set timezone`"
-          : "its offset is unknown, so give the database a zone by name or offset",
-        subject: name)
+    guard let target = sendsUTC ? TimeZone.utc : own.rules else {
+      return try call.warn(
+        .lostZone, "the column `\(name)` takes the times in the connection's zone '\(own.name)', not in \(source.name)",
+        hint: "its offset is unknown, so give the database a zone by name or offset", subject: name)
     }
-    guard let target else { return }
-    let source: TimeZone = given ?? target
     let times: Vector = columns[index].type.isDateTime ? columns[index] : try columns[index].cast(to: .timestamp)
     var shift: ZoneShift = ZoneShift(from: source, to: target)
     let units: Int64 = 1_000_000_000 / times.type.nanosecondsPerUnit
     for row in 0..<times.count where !times.isNull(at: row) {
-      _ = shift.shifted(TemporalConversion.floorDivide(times.cell(at: row).rawInteger, units), from: source)
+      let seconds: Int64 = TemporalConversion.floorDivide(times.cell(at: row).rawInteger, units)
+      _ = shift.shifted(seconds, from: source, isExport: true)
     }
     try shift.warn(of: name, call.session, at: call.span)
-    guard given != nil else { return }
     // A DATETIME ends in 2038, perhaps before the converted time.
     let wide: Vector = times.type == .datetime ? try times.cast(to: .timestamp) : times
     columns[index] = try ZoneConversion.convert(wide, from: source, to: target)

@@ -142,7 +142,9 @@ struct ODBCTarget {
         kind == .date ? 86_400_000_000_000 : (min(places ?? 9, 9)..<9).reduce(1) { unit, _ in unit * 10 }
       if type.isLiteral {
         return {
-          Array(values.text(at: $0).utf8).withUnsafeBufferPointer { TemporalParser.parse($0, as: .nanotime) ?? 0 }
+          Array(values.text(at: $0).utf8).withUnsafeBufferPointer {
+            TemporalParser.parse($0, as: .nanotime, zone: .utc) ?? 0
+          }
             % unit == 0
         }
       }

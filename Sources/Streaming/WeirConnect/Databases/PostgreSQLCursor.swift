@@ -28,7 +28,7 @@ final class PostgreSQLCursor {
     guard wantsInstants else { return try declare(query, then: Self.nextPage) }
     // This fetch describes the columns, and does not run the query.
     var columns: [ForeignColumn] = try declare(query, then: "fetch 0 from weir_rows").columns
-    guard columns.contains(where: { $0.zone?.isSetByScript == false }) else { return try paged(Self.nextPage) }
+    guard columns.contains(where: { $0.zone != nil }) else { return try paged(Self.nextPage) }
     try link.run(start + "close weir_rows")
     isDeclared = false
     let names: [String] = columns.indices.map { "c\($0)" }

@@ -16,12 +16,16 @@ struct ZoneShift {
     self.target = target
   }
 
-  /// - Parameter seconds: since 1970-01-01T00:00:00 on the clocks of `zone`.
-  mutating func shifted(_ seconds: Int64, from zone: TimeZone) -> Int64 {
+  /// - Parameters:
+  ///   - seconds: since 1970-01-01T00:00:00 on the clocks of `zone`.
+  ///   - isExport: whether the result leaves the session. `SessionZone` reports the repeated times of an import.
+  mutating func shifted(_ seconds: Int64, nanosecond: Int64 = 0, from zone: TimeZone, isExport: Bool = false) -> Int64 {
     let instant: Int64 = zone.utcSeconds(ofLocal: seconds)
-    let local: Int64 = instant + Int64(target.offsetSeconds(atUTC: instant))
+    let local: Int64 = instant + target.importedOffset(atUTC: instant, nanosecond: nanosecond)
     let isSkipped: Bool = instant + Int64(zone.offsetSeconds(atUTC: instant)) != seconds
-    if isSkipped || zone.repeats(local: seconds) || target.utcSeconds(ofLocal: local) != instant { doubtfulCount += 1 }
+    if isSkipped || zone.repeats(local: seconds) || isExport && target.utcSeconds(ofLocal: local) != instant {
+      doubtfulCount += 1
+    }
     return local
   }
 
@@ -44,7 +48,14 @@ struct ZoneShift {
         try result.append(bytes.isEmpty ? nil : bytes.baseAddress, count: bytes.count)
         continue
       }
-      var new: TimestampFields = TimestampFields(seconds: shifted(old.seconds, from: zone), nanosecond: old.nanosecond)
+      let nanosecond: Int64 = Int64(old.nanosecond)
+      // The driver does not say which pass of a repeated hour a time is from, so it counts for both.
+      if zone.repeats(local: old.seconds) {
+        let later: Int64 = old.seconds - Int64(zone.offsetSeconds(atUTC: old.seconds + 86_400))
+        _ = target.importedOffset(atUTC: later, nanosecond: nanosecond)
+      }
+      var new: TimestampFields = TimestampFields(
+        seconds: shifted(old.seconds, nanosecond: nanosecond, from: zone), nanosecond: old.nanosecond)
       let text: [UInt8] = areFields ? [] : new.text
       if areFields { try result.append(&new, count: 16) } else { try result.append(text, count: text.count) }
     }
@@ -94,8 +105,8 @@ extension TimestampFields {
 
   /// A text with an offset gives UTC.
   init?(parsing text: TextBytes) {
-    guard let time = TemporalParser.parse(text, as: .timestamp), !time.isNull else { return nil }
-    let clock: Int64 = TemporalParser.parse(text, as: .nanotime) ?? 0
+    guard let time = TemporalParser.parse(text, as: .timestamp, zone: .utc), !time.isNull else { return nil }
+    let clock: Int64 = TemporalParser.parse(text, as: .nanotime, zone: .utc) ?? 0
     self.init(seconds: TemporalConversion.floorDivide(time, 1000), nanosecond: UInt32(clock % 1_000_000_000))
   }
 }

@@ -194,13 +194,13 @@ final class KafkaWriter: @unchecked Sendable {
   }
 
   private func parse(_ indices: [Int], with parser: MessageParser, offsets: inout [Int64]) throws -> TableSnapshot {
-    let times = RecordTimes(zone: target.instants?.zone ?? session.messageZone, givesUTC: target.instants != nil)
+    let times = RecordTimes(zone: target.instants?.zone ?? session.seriesZone, givesUTC: target.instants != nil)
     var records: RecordColumns = try RecordColumns(parser.fields, times: times)
     for index in indices {
       try batch.withPayload(index) { try parser.add($0, to: &records) }
       while offsets.count < records.rowCount { offsets.append(batch.position(index)?.offset ?? 0) }
     }
-    return try TableSnapshot(names: parser.fields.map(\.name), columns: try parser.columns(of: &records, in: session))
+    return try TableSnapshot(names: parser.fields.map(\.name), columns: try records.take())
   }
 
   /// Calls the parser of a script with a table of messages, or with the parts of one message.

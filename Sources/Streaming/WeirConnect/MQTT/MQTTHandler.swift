@@ -107,11 +107,11 @@ final class MQTTHandler {
     guard let parser = batchParser, let target = target as? any RowTarget else {
       preconditionFailure("the handler takes no batches")
     }
-    let times = RecordTimes(zone: instantTarget?.zone ?? session.messageZone, givesUTC: instantTarget != nil)
+    let times = RecordTimes(zone: instantTarget?.zone ?? session.seriesZone, givesUTC: instantTarget != nil)
     var records = try RecordColumns(parser.fields, times: times)
     try add(parser, &records)
     guard records.rowCount > 0 else { return 0 }
-    let columns = try parser.columns(of: &records, in: session)
+    let columns = try records.take()
     return try instantTarget?.append(inUTC: columns) ?? target.append(columns)
   }
 

@@ -32,6 +32,8 @@ struct MessageParser: FunctionObject {
   init(_ call: borrowing Call, names: [String]?, delimiters: MessageDelimiters?) throws {
     fields = try call.fields(typesAt: 0, names: names)
     self.delimiters = delimiters
+    // An integer names an instant, and no zone to adopt.
+    if fields.contains(where: \.type.isDateTime) { call.session.adoptLocalZone() }
   }
 
   var name: String { delimiters == nil ? "parseJson" : "parseCsv" }
@@ -52,22 +54,11 @@ struct MessageParser: FunctionObject {
     try records.add(json: message)
   }
 
-  /// Takes the columns of the records, with a notice if a time has lost its instant.
-  func columns(of records: inout RecordColumns, in session: SessionContext) throws -> [Vector] {
-    if records.hasLostInstant {
-      session.site.notifyOnce([
-        "a message has a time in the hour that \(session.messageZone.name) repeats, and its local time also "
-          + "stands for the hour before; run `set timezone 'UTC'`, or subscribe a time-series table directly"
-      ])
-    }
-    return try records.take()
-  }
-
   func invoke(_ call: borrowing Call) throws -> Cell {
-    var records = try RecordColumns(fields, times: RecordTimes(zone: call.session.messageZone, givesUTC: false))
+    var records = try RecordColumns(fields, times: RecordTimes(zone: call.session.seriesZone, givesUTC: false))
     let message = ForeignBytes.bytes(of: try call.string(0))
     try message.withUnsafeBufferPointer { try add($0, to: &records) }
-    return .table(try Table(names: fields.map(\.name), columns: try columns(of: &records, in: call.session)))
+    return .table(try Table(names: fields.map(\.name), columns: try records.take()))
   }
 }
 
@@ -123,7 +114,7 @@ struct MessageFormatter: FunctionObject {
 
   /// Gives a notice for a time that stands for two instants, because a message has its times without an offset.
   private static func reportRepeatedTimes(in rows: TableSnapshot, _ session: SessionContext) throws {
-    let zone = session.messageZone
+    let zone = session.seriesZone
     for (name, column) in zip(rows.names, rows.columns) where column.rowType.isDateTime {
       let units = 1_000_000_000 / column.type.nanosecondsPerUnit
       for row in 0..<column.count where !column.isNull(at: row) {
@@ -139,11 +130,6 @@ struct MessageFormatter: FunctionObject {
       }
     }
   }
-}
-
-extension SessionContext {
-  /// The zone of the wall-clock times that messages become. Time-series tables read such times in the same zone.
-  var messageZone: TimeZone { timeSeriesZone ?? host.clock.localZone }
 }
 
 extension Call {

@@ -129,7 +129,7 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
           if fields["Prefix"] == asked + "/", asked.utf8.count < Self.keyBytesMax { hasFurtherSlash = true }
         } else if tag == "Contents" {
           let time: Int64? = Array((fields["LastModified"] ?? "").utf8.dropLast()).withUnsafeBufferPointer {
-            TemporalParser.parse($0, as: .nanotimestamp, isExact: true)
+            TemporalParser.parse($0, as: .nanotimestamp, isExact: true, zone: .utc)
           }
           let file = FileStatus(kind: .file, size: Self.bounded(Int(fields["Size"] ?? "") ?? 0), modified: time ?? 0)
           add(fields["Key"], ObjectStatus(file: file, version: fields["ETag"]))

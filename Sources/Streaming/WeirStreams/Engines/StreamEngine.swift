@@ -123,6 +123,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The creator, whose rights apply to metrics and output whoever appends the rows.
   private let author: Principal
   let confinement: EngineConfinement?
+  /// The time zone of the creator, which holds whichever session brings the rows.
+  private let zone: SessionZone
   /// The creator's name, or the administrator's once the creator's account is deleted.
   private let owner: @Sendable () -> String
   private let lineage = RowLineage()
@@ -156,6 +158,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     author = session.principal.copy()
     isProtected = Atomic(session.site.users.requiresGrants)
     confinement = EngineConfinement(of: session)
+    zone = session.site.makeZone(session.zone.inherited)
     let (users, creator) = (session.site.users, author.identity.name)
     let created: Int64? = users.user(creator)?.created
     owner = { created == nil || users.user(creator)?.created == created ? creator : UserDirectory.administrator }
@@ -616,6 +619,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       let hasAccounts: Bool = AccessGate.isActive
       let outer: RowLineage? = hasAccounts ? lineage.becomeCurrent() : nil
       defer { if hasAccounts { RowLineage.ofTask.value = outer } }
+      let outerZone: SessionZone? = SessionZone.ofTask.value
+      SessionZone.ofTask.value = zone
+      defer { SessionZone.ofTask.value = outerZone }
       full = try visits ? visiting(body) : hold(body)
     } catch {
       note(error)

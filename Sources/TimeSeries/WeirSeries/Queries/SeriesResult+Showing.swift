@@ -15,10 +15,9 @@ package enum ColumnOrigin: @unchecked Sendable {
   /// The only element is the empty string, which a scalar takes for null.
   case emptyText
 
-  /// The origin of the times that a session gets from time-series tables; nil where its clocks show UTC.
-  package static func ofTimes(in session: SessionContext) -> ColumnOrigin? {
-    let zone = session.timeSeriesZone ?? session.host.clock.localZone
-    return zone.isUTC ? nil : .zone(zone)
+  /// The origin of the local times of a session; nil where its clocks show UTC.
+  package static func ofTimes(in zone: SessionZone) -> ColumnOrigin? {
+    zone.current.flatMap { $0.isUTC ? nil : .zone($0) }
   }
 
   /// The seconds that a time of the column is ahead of UTC; nil for other elements.

@@ -18,7 +18,7 @@ extension SeriesSite {
     {
       precision = .microseconds
     }
-    let clock = SeriesClock(precision: precision, zone: session.timeSeriesZone ?? session.host.clock.localZone)
+    let clock = SeriesClock(precision: precision, zone: session.seriesZone)
     let binder = ExpressionBinder(clock: clock, variables: [:], scope: NoColumns.shared)
     switch operation {
     case .binary(let own):

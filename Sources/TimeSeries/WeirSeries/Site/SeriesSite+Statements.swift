@@ -61,6 +61,7 @@ extension SeriesSite: TimeSeriesStatements {
   private func runAlone(
     _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
+    if statement.usesTable { session.adoptLocalZone() }
     let values: InsertValues? = if case .insert(let insert) = statement.kind { InsertValues(insert) } else { nil }
     let needed = values.map { scope(of: $0.targets.compactMap(\.name), in: session) }
     return try withLock(on: needed ?? scope(of: statement, in: session), reads: values == nil) {
@@ -164,6 +165,7 @@ extension SeriesSite: TimeSeriesStatements {
         let isFine = (isInserted || !query.setOperations.isEmpty) && query.selectsFineTime(among: variables)
         let own = max(precision(of: query, in: session), inherited ?? .milliseconds)
         var context = QueryContext(self, session, variables, isFine ? .nanoseconds : own)
+        if query.sourceNames.contains(where: { context.ordinaryTable($0) == nil }) { session.adoptLocalZone() }
         context.sources = QuerySources(query, context, after: session.statement?.seriesVersions as? QuerySources)
         session.statement?.seriesVersions = context.sources
         context.spillingSession = session
@@ -203,6 +205,9 @@ extension SeriesSite: TimeSeriesStatements {
         try run(query, variables, isInserted: true, in: session)
       }
       if rows.count > 0 { try cuts.report(storedBy: query) }
+      if let repeated = RepeatedTimes.ofTask, variables.values.contains(where: { $0.cell.form == .table }) {
+        for times in try rows.table(clock).snapshot.columns { try repeated.requireFirstPass(times) }
+      }
       return (try rows.table(SeriesClock(precision: clock.precision, zone: .utc)).snapshot, rows.columns)
     }
     let (new, results): (TableSnapshot, [SeriesColumn]) =
@@ -241,12 +246,16 @@ extension SeriesSite: TimeSeriesStatements {
       let zone: TimeZone? = inUTC ? nil : zone(of: session)
       // A table or topic that is spelled so comes before the table that SQL would mean.
       let exact = source(written.quoted)
-      if exact == nil, let table = try feedTable(ofTopic: name, hasRemoved: hasRemoved, zone) { return table }
+      if exact == nil, let table = try feedTable(ofTopic: name, hasRemoved: hasRemoved, zone) {
+        session.adoptLocalZone()
+        return table
+      }
       guard let source = exact ?? source(written), let found = source.found else { return nil }
       // The name of a mirror means its source.
       let isMirror = source.columns.dropFirst().first?.name == StreamMirror.keyName
       if isMirror || exact == nil, try session.catalog.wideFeed?(name, session) != nil { return nil }
       try require(.read, toAllOf: found)
+      session.adoptLocalZone()
       let table = try feedTable(source, hasRemoved: hasRemoved, zone)
       table.secure(as: found.secured)
       return table
@@ -354,6 +363,13 @@ extension Statement {
     case .createNamed(let create): create.kind != "index"
     case .pauseStream, .resumeStream, .recalculateStream: true
     case .drop(let drop): [.stream, .view, .topic, .tsma].contains(drop.kind)
+    default: false
+    }
+  }
+
+  fileprivate var usesTable: Bool {
+    switch kind {
+    case .insert, .update, .delete, .createTable, .createSubtables, .createStream: true
     default: false
     }
   }

@@ -210,12 +210,7 @@ package final class SeriesSite: @unchecked Sendable {
   }
 
   /// The zone in which a session reads and shows times.
-  func zone(of session: SessionContext) -> TimeZone {
-    if let zone = recordedZone ?? session.timeSeriesZone { return zone }
-    let zone = session.host.clock.localZone
-    reportImportedTimes(localZone: zone)
-    return zone
-  }
+  func zone(of session: SessionContext) -> TimeZone { recordedZone ?? session.seriesZone }
 
   // MARK: Names
 
@@ -280,6 +275,7 @@ package final class SeriesSite: @unchecked Sendable {
   ) throws -> Found {
     let found = try tableOrFamily(name, in: session.timeSeriesDatabase)
     try require(access, toAllOf: found)
+    session.adoptLocalZone()
     return found
   }
 

@@ -17,6 +17,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import dask.dataframe
+import pyarrow
 
 from .._errors import Error, refusal
 from .._native import Handle, lib
@@ -118,6 +119,10 @@ class Job:
             with connect(module_dirs=folders, timezone=self.timezone) as session:
                 session["weirPlanner"] = Value(Handle.of(lib.weir_new_planner))
                 session["weirPlanner"] = session.run("weirPlanner", self.local_zones)
+                # Every session adopts the same zone, whichever frame it gets first.
+                zoned = [kind for schema in self.schemas.values() for kind in schema.types if getattr(kind, "tz", None)]
+                if zoned:
+                    session.run("size", pyarrow.array([], zoned[0]))
                 session.upload({**self.values, **self.paths})
                 session.run(self.script)
                 yield session

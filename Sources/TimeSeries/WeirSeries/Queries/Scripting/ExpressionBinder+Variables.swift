@@ -44,6 +44,7 @@ extension ExpressionBinder {
     let element = value.elementType
     if value.isScalar, element.hasDate, element != .month {
       if value.isNull { return .constant(.null, .timestamp) }
+      if let repeated = RepeatedTimes.ofTask { try repeated.requireFirstPass(try Vector.repeating(value, count: 1)) }
       return time(value.rawInteger, element, in: clock.zone)
     }
     if let length = value.durationValue {

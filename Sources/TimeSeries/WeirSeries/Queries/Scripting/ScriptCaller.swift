@@ -159,7 +159,7 @@ private final class StreamSession {
     let legacy = author.legacy.ofSubqueries
     make = { [unowned site = author.site] in
       let session = factory.makeSession(at: site, output: output)
-      session.timeSeriesZone = zone
+      session.zone.set(zone)
       session.legacy = legacy
       session.ignoresPortability = true
       session.tolerateWarnings()
@@ -174,12 +174,13 @@ private final class StreamSession {
   /// Runs something that ends with the statement which lets the stream run.
   func run(_ body: (SessionContext) throws -> Cell) throws -> Cell {
     let session = try opened()
-    guard let running = SessionContext.ofTask.value, running !== session else {
-      return try site.whileCalling { try body(session) }
+    func call() throws -> Cell {
+      try SessionZone.ofTask.withValue(session.zone) { try site.whileCalling { try body(session) } }
     }
+    guard let running = SessionContext.ofTask.value, running !== session else { return try call() }
     return try running.cancellation.whileFollowed(by: session.cancellation) {
       defer { session.cancellation.reset() }
-      return try site.whileCalling { try body(session) }
+      return try call()
     }
   }
 

@@ -249,11 +249,10 @@ extension SeriesSite {
     guard let statement = parseUnit(source, options: options).unit.statements.first else {
       throw KernelError.value("the stored statement cannot be read: \(Secrets.masked(recorded.text))")
     }
-    let local = session.host.clock.localZone
-    guard let zone = recorded.zone == local.name ? local : TimeZone.described(by: recorded.zone, on: session.host.disk)
-    else {
+    guard let zone = TimeZone.stored(as: recorded.zone, on: session.host) else {
       throw KernelError(.io, "the time zone \(recorded.zone) of a statement in the journal is not known here")
     }
+    session.zone.set(zone)
     let outer = (recordedZone, rules)
     (recordedZone, rules) = (zone, recorded.rules)
     defer { (recordedZone, rules) = outer }

@@ -111,7 +111,10 @@ struct BulkInsert {
 
   private func fitting(_ values: Vector, to column: SeriesColumn, _ precision: TimePrecision) throws -> Vector {
     let zone = !utcColumns.isEmpty && utcColumns.contains(column.name.lowercased()) ? TimeZone.utc : self.zone
-    if column.type.form == .time, !zone.showsOnce(values) { site.site.notifyOnce([zone.ambiguityNotice]) }
+    if column.type.form == .time, !zone.showsOnce(values) {
+      try RepeatedTimes.ofTask?.requireFirstPass(values)
+      site.site.notifyOnce([zone.ambiguityNotice])
+    }
     if column.type.form == .text { site.reportImportedStrings(values, for: column) }
     let stored = try column.fitting(values, SeriesClock(precision: precision, zone: zone))
     try column.checkLosses(values, precision)

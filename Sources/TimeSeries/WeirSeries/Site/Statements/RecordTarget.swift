@@ -42,7 +42,10 @@ package struct RecordTarget {
   package func converting(_ times: Vector, toUTC: Bool) throws -> Vector {
     let zone: TimeZone = site.zone(of: session)
     guard toUTC else { return try ZoneConversion.convert(times, from: .utc, to: zone) }
-    if !zone.showsOnce(times) { site.site.notifyOnce([zone.ambiguityNotice]) }
+    if !zone.showsOnce(times) {
+      try RepeatedTimes.ofTask?.requireFirstPass(times)
+      site.site.notifyOnce([zone.ambiguityNotice])
+    }
     return try ZoneConversion.convert(times, from: zone, to: .utc)
   }
 

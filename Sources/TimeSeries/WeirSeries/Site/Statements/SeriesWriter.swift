@@ -27,6 +27,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   /// - Throws: `.name` when there is no such table.
   package init(_ name: QualifiedName, in session: SessionContext) throws {
     site = SeriesSite.of(session)
+    session.adoptLocalZone()
     let own = SessionFactory.engineHelper(of: session, output: SilentOutput())
     (self.session, self.name, scope) = (own, name, site.scope(of: [name], in: own))
     let found = try site.withLock(on: scope) { [site] in try site.tableOrFamily(name, in: own, for: .describe) }
@@ -40,7 +41,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
     guard dropCount != site.dropCount else { return }
     target = try site.tableOrFamily(name, in: session, for: .describe)
     (dropCount, version) = (site.dropCount, -1)
-    showsUTC = (session.timeSeriesZone ?? session.host.clock.localZone).isUTC
+    showsUTC = session.seriesZone.isUTC
   }
 
   private static func columns(of target: SeriesSite.Found) -> [SeriesColumn] {
@@ -152,7 +153,7 @@ extension SeriesWriter: UnreadRowsSource {
 }
 
 extension SeriesWriter: InstantTarget {
-  package var zone: TimeZone { session.timeSeriesZone ?? session.host.clock.localZone }
+  package var zone: TimeZone { session.seriesZone }
 
   package func append(inUTC columns: [Vector]) throws -> Int {
     let zone = zone

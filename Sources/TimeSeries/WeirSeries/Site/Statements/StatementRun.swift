@@ -62,7 +62,7 @@ struct StatementRun {
     case .maintainDatabase(let work): try maintain(work)
     // One process has no other nodes.
     case .placeNode: break
-    case .setTimeZone(let name): session.timeSeriesZone = try zone(named: name)
+    case .setTimeZone(let name): session.zone.set(try zone(named: name))
     case .createNamed(let create): try self.create(create, at: statement.span)
     case .describe(let name): return try describe(name)
     case .show(let show): return try self.show(show)

@@ -163,10 +163,3 @@ struct SeriesClock: Sendable {
     return try precision.ticks(of: try utc.cast(to: precision.storage))
   }
 }
-
-extension TimeZone {
-  private static let namesOfUTC: Set<String> = ["UTC", "GMT", "Etc/UTC", "Etc/GMT", "Zulu", "Universal"]
-
-  /// Whether the clocks of the zone have always shown UTC.
-  var isUTC: Bool { offsetSeconds(atUTC: 0) == 0 && (self == .utc || TimeZone.namesOfUTC.contains(name)) }
-}

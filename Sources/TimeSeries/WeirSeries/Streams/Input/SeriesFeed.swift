@@ -52,7 +52,7 @@ final class SeriesFeed {
   /// Whether a further subscriber can share the feed.
   /// - Parameter zone: as for `init`.
   func serves(hasRemoved: Bool, _ zone: TimeZone?) -> Bool {
-    self.hasRemoved == hasRemoved && (zone == nil ? clock.zone.isUTC : !isForInstants)
+    self.hasRemoved == hasRemoved && (zone == nil ? clock.zone.isUTC : !isForInstants && clock.zone == zone)
   }
 
   /// The rows of the stream table that tell of a change: first those that are no more, then the new ones.
