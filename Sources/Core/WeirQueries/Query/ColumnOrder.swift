@@ -91,9 +91,12 @@ extension Cell {
 extension Call {
   /// Checks an argument whose rows go into `target`, unless it is no table.
   package func checkColumnOrder(of index: Int, into target: borrowing Cell) throws {
-    guard self[index].heapKind == .table || self[index].heapKind == .resource,
-      let names = self[index].namesOfRows, let rows = target.rowTarget
+    guard self[index].heapKind == .table || self[index].heapKind == .resource, let names = self[index].namesOfRows
     else { return }
+    func isInOrder(_ own: [String]) -> Bool {
+      SessionContext.misplacedColumn(of: names, in: Array(own.prefix(names.count))) == nil
+    }
+    guard target.table?.accepts(names, where: isInOrder) != true, let rows = target.rowTarget else { return }
     try session.checkColumnOrder(names, into: rows, at: span)
   }
 }

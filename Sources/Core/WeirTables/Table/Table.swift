@@ -243,6 +243,8 @@ package final class Table: HeapObject, Sendable {
   private let hasSeveralUsers = Atomic(false)
   private let readOnly = Atomic(false)
   private let feeding = Atomic(false)
+  /// A hash of the names that last passed `accepts`; 0 after a change of the table's names.
+  private let acceptedNames = Atomic<UInt64>(0)
   /// The shared names, or the source of a feed, whose rights apply to the table.
   let securedNames = Mutex<[SecuredObject]>([])
 
@@ -403,6 +405,22 @@ package final class Table: HeapObject, Sendable {
   /// The current version of an MVCC table; nil for other kinds.
   package var version: SnapshotVersion? { unnotedSnapshot.version }
 
+  /// Whether the column names of a batch pass a test against those of the table. Every append asks this, so the names
+  /// that passed last need no lock. False during a transaction.
+  package func accepts(_ names: [String], where test: (_ own: [String]) -> Bool) -> Bool {
+    var hash: UInt64 = 0xcbf2_9ce4_8422_2325
+    for var name in names {
+      name.withUTF8 { for byte in $0 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 } }
+      hash = (hash ^ 0x100) &* 0x100_0000_01b3
+    }
+    if acceptedNames.load(ordering: .relaxed) == hash { return true }
+    return gate.read {
+      guard committed == nil, test(present.names) else { return false }
+      acceptedNames.store(hash, ordering: .relaxed)
+      return true
+    }
+  }
+
   /// Whether the table is shared between sessions: then writers wait for each other.
   package var isShared: Bool {
     get { sharing.load(ordering: .relaxed) }
@@ -527,6 +545,7 @@ package final class Table: HeapObject, Sendable {
     next.checkInvariants()
     let version = next.version?.next()
     write { present in
+      if next.names != present.names { acceptedNames.store(0, ordering: .relaxed) }
       present = next
       present.version = version
     }
@@ -729,6 +748,7 @@ package final class Table: HeapObject, Sendable {
   func unwind(to earlier: TableSnapshot, newsCount: Int) {
     news.removeSubrange(newsCount...)
     write { present in
+      acceptedNames.store(0, ordering: .relaxed)
       present = earlier
       present.index = nil
       gaps = []
