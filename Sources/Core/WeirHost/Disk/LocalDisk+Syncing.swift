@@ -12,6 +12,7 @@ extension LocalDisk {
 
   package func sync(_ paths: [String]) throws(HostError) {
     Simulation.offerTurn()
+    let paths = paths.filter { !TemporaryDirectories.contain($0) }
     if paths.count >= LocalDisk.filesWithSystemMin {
       syncFileSystem(of: try LocalFile(LocalDisk.expanded(paths[0]), flags: O_RDONLY).descriptor)
     }
@@ -32,6 +33,7 @@ extension LocalDisk {
   /// Each name on the path is synced once in a process.
   package func syncPath(to directory: String) throws(HostError) {
     let directory = try canonical(directory)
+    guard !TemporaryDirectories.contain(directory) else { return }
     var names: [String] = []
     var child = directory
     while child != "/", LocalDisk.mayHaveMade(child) {

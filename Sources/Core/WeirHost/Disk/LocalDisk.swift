@@ -99,6 +99,7 @@ package final class LocalDisk: Disk {
 
   package func removeDirectory(_ path: String) throws(HostError) {
     try changeEntries("remove directory", [path]) { rmdir(LocalDisk.native(path)) }
+    TemporaryDirectories.remove(path)
   }
 
   package func makeDirectory(_ path: String) throws(HostError) {

@@ -152,7 +152,7 @@ final class LocalFile: OpenFile {
 
   func sync() throws(HostError) {
     Simulation.offerTurn()
-    guard flushToDrive(descriptor) != 0 else { return }
+    guard !TemporaryDirectories.contain(path), flushToDrive(descriptor) != 0 else { return }
     let failure = HostError.last("sync", path)
     // Some file systems, such as CIFS, cannot sync a directory. PostgreSQL runs on them in the same way.
     guard [EINVAL, EBADF, ENOTSUP].contains(failure.code), try status().st_mode & S_IFMT == S_IFDIR else {

@@ -17,6 +17,7 @@ package final class ScratchDirectory: Sendable {
     let name: String = "weir-" + String(SystemEntropy().nextSeed(for: "scratch"), radix: 16)
     path = LocalDisk.absolute(FilePath.join(SystemProcess.temporaryDirectory, name))
     Self.owners.withLock { $0[path] = SystemProcess.id }
+    TemporaryDirectories.insert(path)
   }
 
   deinit { Self.remove(path) }
