@@ -90,11 +90,12 @@ final class LogIndex {
     if !isExact { store() }
   }
 
-  /// Writes the marks that the file lacks.
-  func store() {
-    guard storedCount < marks.count else { return }
-    do { try file.write(marks[storedCount...].flatMap(LogIndex.encode), at: storedCount * LogIndex.markBytes) } catch {}
-    storedCount = marks.count
+  /// Writes the marks before an offset that the file lacks.
+  func store(before offset: Int = .max) {
+    let due: ArraySlice<Mark> = marks[storedCount...].prefix { $0.offset < offset }
+    guard !due.isEmpty else { return }
+    do { try file.write(due.flatMap(LogIndex.encode), at: storedCount * LogIndex.markBytes) } catch {}
+    storedCount += due.count
   }
 
   func removeMarks(where isWrong: (Mark) -> Bool) {

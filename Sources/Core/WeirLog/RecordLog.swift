@@ -16,14 +16,18 @@ package final class RecordLog: @unchecked Sendable {
   private var end: LogEnd
   /// Where the log ended before its last record; nil where that cannot be taken back.
   private var endBefore: LogEnd?
+  /// Syncs the records without the owner's lock.
+  package let fileSync: FileSync
   /// A write failed, and the file may have something behind its records.
-  package private(set) var isBroken = false
+  private var hasRest = false
+  package var isBroken: Bool { hasRest || fileSync.failure != nil }
   /// Records that were added since the last sync.
-  private(set) var unsyncedCount = 0
+  var unsyncedCount: Int { fileSync.unsyncedCount }
 
   fileprivate init(path: String, file: any OpenFile, end: LogEnd, endBefore: LogEnd? = nil) {
     self.path = path
     self.file = file
+    fileSync = FileSync(file)
     self.end = end
     self.endBefore = endBefore
   }
@@ -87,25 +91,18 @@ package final class RecordLog: @unchecked Sendable {
       takeBack()
       throw failure(error)
     }
-    if syncs { try syncFile() }
+    do { if syncs { try fileSync.sync(isForced: true) } } catch {
+      if !isBroken { takeBack() }
+      throw failure(error)
+    }
     (endBefore, end) = (beforeLast, next)
-    unsyncedCount = syncs ? 0 : unsyncedCount + records.count
+    if !syncs { fileSync.noteRecords(records.count) }
   }
 
   /// Returns when all records have reached the disk.
   /// - Throws: `.io`; then nothing can be added any more.
   package func sync() throws {
-    guard unsyncedCount > 0 else { return }
-    try syncFile()
-    unsyncedCount = 0
-  }
-
-  private func syncFile() throws {
-    do { try file.sync() } catch {
-      // A sync that fails may have lost the earlier records, too, and no later one brings them back.
-      if unsyncedCount > 0 { isBroken = true } else { takeBack() }
-      throw failure(error)
-    }
+    do { try fileSync.sync() } catch { throw failure(error) }
   }
 
   /// The error of a write, after the attempt to take it back.
@@ -171,11 +168,11 @@ package final class RecordLog: @unchecked Sendable {
 
   /// Takes from the file what a write may have left behind the records.
   private func takeBack() {
-    isBroken = true
+    hasRest = true
     do {
       try RecordLog.cut(file, end)
-      isBroken = false
-      unsyncedCount = 0
+      try fileSync.sync(isForced: true)
+      hasRest = false
     } catch {
       // The error of the write is the one to tell, and `isBroken` says the rest.
     }
@@ -195,7 +192,6 @@ package final class RecordLog: @unchecked Sendable {
         guard try file.read(into: found, at: end.tailStart) == sector, found.elementsEqual(wanted) else { throw error }
       }
     }
-    try file.sync()
   }
 }
 
@@ -220,7 +216,10 @@ extension RecordLog {
       let (reader, before) = try read(contents.bytes, path, identity, from: position, record)
       try mark?.require(end: reader.place)
       let end = LogEnd(contents.bytes, reader.chain, reader.end)
-      try onDisk { if reader.hasRest { try cut(file, end) } else { try file.sync() } }
+      try onDisk {
+        if reader.hasRest { try cut(file, end) }
+        try file.sync()
+      }
       return RecordLog(
         path: path, file: file, end: end, endBefore: before.map { LogEnd(contents.bytes, $0.chain, $0.end) })
     }

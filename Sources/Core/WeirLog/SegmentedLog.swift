@@ -38,6 +38,8 @@ package final class SegmentedLog: @unchecked Sendable {
   package private(set) var missingOffsets: [ClosedRange<Int>] = []
   /// The last entry that was appended since the log was opened or cut.
   private var lastEntry: LogIndex.Mark?
+  /// The entries before this offset are known to be synced.
+  private var knownSyncedOffset: Int = 0
 
   /// Opens a log, or makes one where there is none.
   ///
@@ -106,6 +108,7 @@ package final class SegmentedLog: @unchecked Sendable {
   package func append(_ entries: [(count: Int, bytes: [UInt8])], syncs: Bool = true) throws {
     if last.byteCount >= segmentBytes { try startSegment() }
     let position = last.position
+    knownSyncedOffset = syncedOffset
     var next = endOffset
     let records = entries.map { entry in
       defer { next += entry.count }
@@ -130,6 +133,18 @@ package final class SegmentedLog: @unchecked Sendable {
   package func sync() throws {
     try last.sync()
     index.store()
+  }
+
+  /// The entries before this offset have reached the disk.
+  package var syncedOffset: Int { last.unsyncedCount == 0 ? endOffset : knownSyncedOffset }
+
+  /// Syncs the present entries without the owner's lock: earlier files are synced already. `noteSync` follows.
+  package var fileSync: FileSync { last.fileSync }
+
+  /// - Precondition: no entry was removed since `endOffset` had this value.
+  package func noteSync(upTo offset: Int) {
+    knownSyncedOffset = max(knownSyncedOffset, offset)
+    index.store(before: offset)
   }
 
   /// Puts the last entry into the index, so that the next opening notices a file that was cut.

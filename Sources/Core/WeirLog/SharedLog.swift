@@ -19,9 +19,10 @@ package final class SharedLog: @unchecked Sendable {
   /// The end before the last record; nil where that record cannot be taken back.
   private var before: End?
   private typealias End = (chain: LogChain, byteCount: Int)
-  private var unsyncedCount = 0
+  /// Syncs the records without the owner's lock.
+  package let fileSync: FileSync
   /// An earlier write or sync failed.
-  package var isBroken: Bool { failure != nil }
+  package var isBroken: Bool { failure != nil || fileSync.failure != nil }
   private var failure: HostError?
   /// The digit at the end of the file's mark, which tells the owner's format.
   package let version: Int
@@ -32,6 +33,7 @@ package final class SharedLog: @unchecked Sendable {
 
   private init(_ path: String, _ file: any OpenFile, _ chain: LogChain, byteCount: Int, version: Int) {
     (self.path, self.file, self.chain, self.byteCount, self.version) = (path, file, chain, byteCount, version)
+    fileSync = FileSync(file)
   }
 
   deinit { scratch.deallocate() }
@@ -159,9 +161,9 @@ package final class SharedLog: @unchecked Sendable {
   /// Adds a record. It is there as a whole or not at all, whenever the process ends.
   /// - Throws: `.io`; then nothing was added.
   package func append(_ record: UnsafeRawBufferPointer) throws {
-    if unsyncedCount >= LogFragment.distanceMax { try sync() }
+    if fileSync.unsyncedCount >= LogFragment.distanceMax { try sync() }
     try append(record, .whole)
-    unsyncedCount += 1
+    fileSync.noteRecords(1)
   }
 
   private func append(_ record: UnsafeRawBufferPointer, _ kind: LogFragment.Kind) throws {
@@ -178,6 +180,7 @@ package final class SharedLog: @unchecked Sendable {
   private func write(_ record: UnsafeRawBufferPointer, _ kind: LogFragment.Kind) throws(HostError) {
     var rest = record[...]
     var commit: (place: Int, bytes: UInt64)?
+    let unsyncedCount: Int = fileSync.unsyncedCount
     repeat {
       let start = LogFragment.start(behind: byteCount)
       let piece = UnsafeRawBufferPointer(rebasing: rest.prefix(LogFragment.room(at: start)))
@@ -207,7 +210,8 @@ package final class SharedLog: @unchecked Sendable {
     takeBack(to: before.byteCount)
     if isBroken { throw broken }
     (chain, byteCount, self.before) = (before.chain, before.byteCount, nil)
-    unsyncedCount = max(0, unsyncedCount - 1)
+    // The record may be synced already, so its removal needs a sync too.
+    fileSync.noteRecords(1)
   }
 
   /// Writes zeros from `end` on, the beginning of the record first. The file does not grow, so a full disk allows it.
@@ -233,18 +237,14 @@ package final class SharedLog: @unchecked Sendable {
   /// Returns when all records have reached the disk.
   /// - Throws: `.io`; then nothing can be added any more.
   package func sync() throws {
-    guard unsyncedCount > 0 else { return }
+    guard fileSync.unsyncedCount > 0 else { return }
     guard !isBroken else { throw broken }
-    do { try file.sync() } catch {
-      failure = error
-      throw KernelError(error.naming(path, for: file.path))
-    }
-    unsyncedCount = 0
+    do { try fileSync.sync() } catch { throw KernelError(error.naming(path, for: file.path)) }
   }
 
   private var broken: KernelError {
-    KernelError(
-      .io, "the file '\(path)' cannot be written any more, because an earlier write failed: \(failure?.reason ?? "")")
+    let reason: String = (failure ?? fileSync.failure)?.reason ?? ""
+    return KernelError(.io, "the file '\(path)' cannot be written any more, because an earlier write failed: \(reason)")
   }
 }
 

@@ -105,7 +105,7 @@ public final class Session {
     }
   }
 
-  /// Runs `body`, in which the session computes.
+  /// Runs `body`, in which the session computes. The outermost call returns when its rows are in their files.
   /// - Throws: `WeirError`.
   package func run<Result>(_ timeLimit: Swift.Duration? = nil, _ body: () throws -> Result) throws -> Result {
     guard workspace != nil else { throw WeirError(kind: "runtime", message: "the session is closed") }
@@ -116,13 +116,17 @@ public final class Session {
       runCount -= 1
       if workspace == nil { release() }
     }
-    do {
-      return try context.withinLimits {
+    func work() throws -> Result {
+      try context.withinLimits {
         try TimeLimit.watching(timeLimit, context.cancellation, on: context.host) {
           guard let caller = SessionContext.ofTask.value, caller !== context else { return try body() }
           return try caller.cancellation.whileFollowed(by: context.cancellation, body)
         }
       }
+    }
+    do {
+      guard runCount == 1 else { return try work() }
+      return try context.rowOrigin.writes.acknowledging(syncs: false, on: context.host, work)
     } catch { throw error as? WeirError ?? WeirError(context.explainingExpiry(error), in: context) }
   }
 

@@ -95,7 +95,9 @@ package final class Job: @unchecked Sendable {
   /// Asks the job to stop.
   package func cancel() { cancellation.request() }
 
-  fileprivate func run(on board: JobBoard) -> State { inherited.whileAdopted { rowOrigin.acting { begin(on: board) } } }
+  fileprivate func run(on board: JobBoard) -> State {
+    inherited.whileAdopted { rowOrigin.acting(isOwn: true) { begin(on: board) } }
+  }
 
   private func begin(on board: JobBoard) -> State {
     board.add("Start the job [\(id)]: \(description)", to: self)

@@ -8,11 +8,16 @@ package final class RowOrigin: Sendable {
   /// The period in which one task acts for an origin.
   package final class Scope {
     package let origin: RowOrigin
+    /// Nil if the task only handles rows of the origin.
+    let writes: SessionWrites?
     private let task = TaskID.current
     /// Read and written by `task` only.
     fileprivate var isOver = false
 
-    fileprivate init(_ origin: RowOrigin) { self.origin = origin }
+    fileprivate init(_ origin: RowOrigin, isOwn: Bool) {
+      self.origin = origin
+      writes = isOwn ? origin.writes : nil
+    }
 
     /// Whether the calling task opened the scope and is still inside it. Much faster than `RowOrigin.scope`.
     package var isCurrent: Bool { task == TaskID.current && !isOver }
@@ -26,6 +31,7 @@ package final class RowOrigin: Sendable {
 
   /// The origins that a joint origin stands for; empty for a session or a job.
   package let members: [RowOrigin]
+  package let writes: SessionWrites = SessionWrites()
   /// The origins that have waited for the job of this one.
   private let heirs = Mutex<[RowOrigin]>([])
 
@@ -33,8 +39,9 @@ package final class RowOrigin: Sendable {
   package init(members: [RowOrigin] = []) { self.members = members }
 
   /// Runs `body`, whose rows belong to this origin.
-  package func acting<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
-    let scope = Scope(self)
+  /// - Parameter isOwn: true for the statements of the session or job itself, and false for handlers.
+  package func acting<Value: ~Copyable>(isOwn: Bool = false, _ body: () throws -> Value) rethrows -> Value {
+    let scope = Scope(self, isOwn: isOwn)
     defer { scope.isOver = true }
     return try RowOrigin.scopeOfTask.withValue(scope, body)
   }
@@ -42,7 +49,7 @@ package final class RowOrigin: Sendable {
   /// Like `acting`, but a task that has an origin keeps it: sessions that a statement calls write on its behalf.
   func actingByDefault<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     guard RowOrigin.scope == nil else { return try body() }
-    return try acting(body)
+    return try acting(isOwn: true, body)
   }
 
   /// Makes the origin of the calling task an owner of this origin's rows.

@@ -71,6 +71,6 @@ package struct LocalSearchBackend: SearchBackend {
       try state.requireWriter(ofShard: table.shards.count == 1 ? nil : shard, now: now)
     }
     try table.write(batch)
-    cluster.queries.syncSoon(table.topic)
+    table.topic.syncSoon(by: cluster.queries.syncTimer)
   }
 }

@@ -11,8 +11,7 @@ package final class SearchQueryService: Sendable {
   private let host: Host
   private let site: Site
   private let idleSessions = Mutex<[Lent]>([])
-  private let syncing: AlarmThread
-  private let unsyncedTopics = Mutex<[SearchTopic]>([])
+  let syncTimer: SyncTimer
   /// Calls `cancelLateQueries` at the next deadline.
   private let alarm: AlarmThread
   private let deadlines = Mutex<[(nanoseconds: Int64, query: Cancellation)]>([])
@@ -22,12 +21,9 @@ package final class SearchQueryService: Sendable {
     let session: SessionContext
   }
 
-  /// A power failure loses at most the writes of this time.
-  private static let syncDelayNanoseconds: Int64 = 1_000_000_000
-
   init(on host: Host) {
     (self.host, site) = (host, Site(on: host))
-    syncing = AlarmThread(host, name: "weir journal")
+    syncTimer = SyncTimer(on: host)
     alarm = AlarmThread(host, name: "weir timeout")
   }
 
@@ -48,7 +44,10 @@ package final class SearchQueryService: Sendable {
     var coverage = 0.0
     let outcome = Result {
       let body = { try session.asTask { try self.run(request, session, for: user, start: start, coverage: &coverage) } }
-      return try caller?.whileFollowed(by: session.cancellation, body) ?? body()
+      // The writes of a script belong to its own session, so this waits only for those of a request to the qrs.
+      return try session.rowOrigin.writes.acknowledging(syncs: true, on: host) {
+        try caller?.whileFollowed(by: session.cancellation, body) ?? body()
+      }
     }
     idleSessions.withLock { $0.append(lent) }
     let milliseconds = Double(host.clock.monotonicNanoseconds() - start) / 1e6
@@ -73,7 +72,7 @@ package final class SearchQueryService: Sendable {
       rows = SearchRows(
         names: ["ROWCOUNT"], types: [SearchValueType(.int64)], columns: [try .ofSearchIntegers([Int64(batch.count)])])
       try table.write(batch)
-      syncSoon(table.topic)
+      table.topic.syncSoon(by: syncTimer)
     }
     coverage = run.coverage
     return rows
@@ -103,7 +102,7 @@ package final class SearchQueryService: Sendable {
   }
 
   func close() {
-    syncing.stop()
+    syncTimer.stop()
     alarm.stop()
   }
 
@@ -136,28 +135,5 @@ package final class SearchQueryService: Sendable {
     }
     // Only the start of the alarm's thread can fail, and this is that thread.
     if let next { try? setAlarm(next) }
-  }
-
-  // MARK: Syncing
-
-  func syncSoon(_ topic: SearchTopic) {
-    let isKnown = unsyncedTopics.withLock { topics in
-      defer { if !topics.contains(where: { $0 === topic }) { topics.append(topic) } }
-      return !topics.isEmpty
-    }
-    guard !isKnown else { return }
-    do { try syncing.ring(within: Self.syncDelayNanoseconds) { [weak self] in self?.syncTopics() } } catch {
-      // Without a thread, the writer waits for the disk itself.
-      syncTopics()
-    }
-  }
-
-  private func syncTopics() {
-    let topics = unsyncedTopics.withLock { topics in
-      defer { topics = [] }
-      return topics
-    }
-    // A log whose sync has failed refuses all later writes, which reports the failure.
-    for topic in topics { try? topic.sync() }
   }
 }

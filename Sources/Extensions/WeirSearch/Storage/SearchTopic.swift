@@ -1,5 +1,6 @@
 import WeirHost
 import WeirLog
+import WeirRuntime
 import WeirStorage
 
 /// A log on disk for each partition, and its `LogEndMark`.
@@ -23,6 +24,7 @@ final class SearchTopic: @unchecked Sendable {
   private var failure: (any Error)?
   /// The end marks that this process has found or written, by partition.
   private var marks: [Int: LogEndMark] = [:]
+  private lazy var syncing: LogFlush = LogFlush { [weak self] in try self?.sync() }
 
   private static let mark: FormatMark = "weirtpc1"
   /// The mark from the first snapshot on, which earlier versions would take for messages. The fields are the same.
@@ -176,13 +178,21 @@ final class SearchTopic: @unchecked Sendable {
   /// Keeps a sync in the background from writing an end mark while the directory is removed.
   func discard() { lock.withLock { failure = SearchFailure("the topic is deleted") } }
 
+  /// Has the topic synced before the next acknowledgement, and else in the background.
+  func syncSoon(by timer: SyncTimer) {
+    let sync: LogFlush = lock.withLock { syncing }
+    SessionWrites.current?.note(sync: sync)
+    timer.add(sync)
+  }
+
+  /// Makes the messages so far durable, while reads and writes go on.
   func sync() throws {
-    try lock.withLock {
-      for (partition, log) in logs.enumerated() {
-        try log.sync()
-        guard failure == nil else { continue }
-        let end = LogEndMark(markPath(partition), byteCount: log.byteCount)
-        guard !log.isBroken, end != marks[partition] else { continue }
+    let pending: [(Int, RecordLog, Int)] = lock.withLock { logs.indices.map { ($0, logs[$0], logs[$0].byteCount) } }
+    for (partition, log, byteCount) in pending {
+      try onDisk { try log.fileSync.sync() }
+      let end = LogEndMark(markPath(partition), byteCount: byteCount)
+      lock.withLock {
+        guard failure == nil, log === logs[partition], !log.isBroken, end != marks[partition] else { return }
         end.write(on: disk)
         marks[partition] = end
       }

@@ -118,14 +118,38 @@ final class WideShard {
   func sync() throws {
     if let log {
       try syncing { try log.sync() }
-      return markEnd(of: log)
+      return write(endMark(of: log))
     }
     guard !known.logTimes.isEmpty, let time = try files().logTimes.last else { return }
     try syncing { try known.disk.sync([known.path(.log, time)]) }
   }
 
-  private func markEnd(of log: SharedLog) {
-    let end = LogEndMark(known.markPath, fileNumber: known.logTimes.last ?? 0, byteCount: log.byteCount)
+  var hasFailed: Bool { failure != nil }
+
+  /// The file that the caller syncs without the table's lock, and the end of its records before that sync.
+  typealias PendingSync = (file: FileSync, end: LogEndMark)
+
+  /// - Returns: nil if no file is open. The records are then synced already.
+  func beginSync() throws -> PendingSync? {
+    if let failure { throw failure }
+    if let log { return (log.fileSync, endMark(of: log)) }
+    try sync()
+    return nil
+  }
+
+  /// - Returns: whether no record has been added meanwhile.
+  func endSync(_ pending: PendingSync, _ outcome: Result<Void, any Error>) throws -> Bool {
+    try syncing { try outcome.get() }
+    guard log?.fileSync === pending.file else { return false }
+    write(pending.end)
+    return pending.file.unsyncedCount == 0
+  }
+
+  private func endMark(of log: SharedLog) -> LogEndMark {
+    LogEndMark(known.markPath, fileNumber: known.logTimes.last ?? 0, byteCount: log.byteCount)
+  }
+
+  private func write(_ end: LogEndMark) {
     guard end != mark else { return }
     end.write(on: known.disk)
     mark = end

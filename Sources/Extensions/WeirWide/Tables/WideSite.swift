@@ -11,18 +11,15 @@ package final class WideSite: SiteService {
   let notify: @Sendable (String) -> Void
   /// The site that has the subscriptions.
   private weak let site: Site?
-  private let syncing: AlarmThread
+  private let syncTimer: SyncTimer
   private let written = Mutex<[WideTable]>([])
   /// A little less than the 4 MiB that a `SharedLog` reserves at a time, so that a file needs one reservation.
   private let fileBytes = Atomic((4 << 20) - (64 << 10))
 
-  /// A power failure loses at most the writes of this time.
-  private static let syncDelayNanoseconds: Int64 = 1_000_000_000
-
   private init(_ site: Site) {
     (store, host, notify) = (.shared(site.databases.home), site.host, site.settings.notify)
     self.site = site
-    syncing = AlarmThread(site.host, name: "weir journal")
+    syncTimer = SyncTimer(on: site.host) { [notify] in notify("weir: \(KernelError(converting: $0).text)") }
   }
 
   package static func of(_ session: SessionContext) -> WideSite {
@@ -82,25 +79,14 @@ package final class WideSite: SiteService {
 
   // MARK: Syncing
 
-  /// Has a table synced in the background.
-  func syncSoon(_ table: WideTable) throws {
-    written.withLock { if !$0.contains(where: { $0 === table }) { $0.append(table) } }
-    do {
-      try syncing.ring(within: Self.syncDelayNanoseconds) { [weak self] in
-        for error in self?.forEachWritten({ try $0.sync() }) ?? [] { self?.notify("weir: \(error.text)") }
-      }
-    } catch {
-      // Without a thread, the writer waits for the disk itself.
-      try table.sync()
+  /// Has a table synced before the next acknowledgement, and else in the background.
+  func noteWrite(to table: WideTable, _ sync: LogFlush) {
+    if let known = written.withLock({ $0.contains { $0 === table } ? nil : $0 }) {
+      let dropped: [WideTable] = known.filter { !$0.exists }
+      written.withLock { $0 = $0.filter { own in own !== table && !dropped.contains { $0 === own } } + [table] }
     }
-  }
-
-  private func forEachWritten(_ body: (WideTable) throws -> Void) -> [ScriptError] {
-    written.withLock { $0 }.compactMap { table in
-      if !table.exists { written.withLock { $0.removeAll { $0 === table } } }
-      do { try body(table) } catch { return ScriptError(error, at: .none) }
-      return nil
-    }
+    SessionWrites.current?.note(sync: sync)
+    syncTimer.add(sync)
   }
 
   package func checkRemoval(of name: String) {}
@@ -108,7 +94,10 @@ package final class WideSite: SiteService {
   package func finish(isWanted: Bool) -> [ScriptError] { [] }
 
   package func close() -> [ScriptError] {
-    syncing.stop()
-    return forEachWritten { try $0.close() }
+    syncTimer.stop()
+    return written.withLock { $0 }.compactMap { table in
+      do { try table.close() } catch { return ScriptError(error, at: .none) }
+      return nil
+    }
   }
 }

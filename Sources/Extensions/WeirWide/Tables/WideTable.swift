@@ -20,6 +20,7 @@ final class WideTable: @unchecked Sendable {
   private var isClockLagAnnounced = false
   /// The partitions with records that are not synced yet.
   private var unsynced: Set<Int> = []
+  private lazy var syncing: LogFlush = LogFlush { [weak self] in try self?.syncWithoutLock() }
   /// The number of jobs and functions that read the log. No file is dropped meanwhile.
   private var readerCount = 0
   /// The stream table for subscriptions, from the first subscription on. Its lock guards `lines`, and is taken before
@@ -184,20 +185,18 @@ final class WideTable: @unchecked Sendable {
   /// - Returns: the index of the record's partition; nil when the change log is off.
   private func log(_ record: inout WriteBuilder, at site: WideSite, _ complete: Completion) throws -> Int? {
     let index = try schema.shard(of: record.bytes)
-    let (needsSync, isLogged) = try changing {
+    let (sync, isLogged) = try changing {
       let shard = shards[index]
       if try shard.isFull(fileBytes: fileBytes) { try startFile(of: shard, at: site) }
       try complete(&record, shard, options)
       try options.check(record, schema)
       try shard.append(&record.bytes, earliest: max(record.now, changelog.startTime))
       WrittenRows.wide.add(1)
-      defer { unsynced.insert(index) }
-      return (unsynced.isEmpty, changelog.hours > 0)
+      unsynced.insert(index)
+      return (syncing, changelog.hours > 0)
     }
     if isLogged { announceClockLag(of: record, at: site) }
-    do { if needsSync { try site.syncSoon(self) } } catch {
-      throw KernelError.unknownOutcome(of: error)
-    }
+    site.noteWrite(to: self, sync)
     return isLogged ? index : nil
   }
 
@@ -254,9 +253,22 @@ final class WideTable: @unchecked Sendable {
   func sync(includesOlder: Bool = false) throws {
     try lock.withLock {
       let indices = includesOlder ? Array(shards.indices) : unsynced.sorted()
-      unsynced = []
+      defer { unsynced = unsynced.filter { shards[$0].hasFailed } }
       try forEachShard(indices) { try $0.sync() }
     }
+  }
+
+  /// Makes the writes so far durable, while reads and writes go on.
+  private func syncWithoutLock() throws {
+    let results: [Result<Void, any Error>] = lock.withLock { unsynced.sorted() }.map { index in
+      Result {
+        let shard: WideShard = shards[index]
+        guard let pending = try lock.withLock({ isDropped ? nil : try shard.beginSync() }) else { return }
+        let outcome: Result<Void, any Error> = Result { try pending.file.sync() }
+        try lock.withLock { if try shard.endSync(pending, outcome) { unsynced.remove(index) } }
+      }
+    }
+    for result in results { try result.get() }
   }
 
   /// Syncs and closes the files. The table can still be used.

@@ -138,7 +138,7 @@ final class NativeConversation {
       guard request.flags.isDisjoint(with: .otherParser) else {
         throw KernelError.unsupported(Self.refusal(ofParser: request.flags.contains(.pythonParser) ? "python" : "q"))
       }
-      return try session.perform { context in
+      return try session.perform(isAnswered: request.wantsAnswer) { context in
         guard !request.isNumbered, request.wantsAnswer else { return try run(request, in: context) }
         return try transport.stopping(onClose: session.cancel) { try run(request, in: context) }
       }

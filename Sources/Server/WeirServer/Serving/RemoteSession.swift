@@ -70,13 +70,19 @@ package final class RemoteSession: @unchecked Sendable {
     try perform(timeLimit: nil) { try $0.logIn(user, password: password) }
   }
 
-  /// Runs a request on the calling worker thread, under the time limit.
+  /// Runs a request on the calling worker thread, under the time limit. It returns when the rows that the session has
+  /// written are on the disk, so that every answer acknowledges them.
+  /// - Parameter isAnswered: false for a request without an answer. The next answer then waits for its rows.
   /// - Throws: what `body` throws; `.interrupted` when the session is closed or the server stops.
-  package func perform<Value: ~Copyable>(_ body: (SessionContext) throws -> Value) throws -> Value {
-    try perform(timeLimit: server.resources.limits.timeLimit, body)
+  package func perform<Value: ~Copyable>(
+    isAnswered: Bool = true, _ body: (SessionContext) throws -> Value
+  ) throws -> Value {
+    try perform(timeLimit: server.resources.limits.timeLimit, isAnswered: isAnswered, body)
   }
 
-  func perform<Value: ~Copyable>(timeLimit: Double?, _ body: (SessionContext) throws -> Value) throws -> Value {
+  func perform<Value: ~Copyable>(
+    timeLimit: Double?, isAnswered: Bool = true, _ body: (SessionContext) throws -> Value
+  ) throws -> Value {
     // A `perform` inside another one is a part of the same request.
     guard state.withLock({ $0.running == nil }) else { return try body(context) }
     let timer = try beginRequest(timeLimit: timeLimit)
@@ -84,7 +90,11 @@ package final class RemoteSession: @unchecked Sendable {
       timer?.cancel()
       end()
     }
-    do { return try context.asTask { try body(context) } } catch { throw try explained(error, timeLimit: timeLimit) }
+    func run() throws -> Value {
+      do { return try context.asTask { try body(context) } } catch { throw try explained(error, timeLimit: timeLimit) }
+    }
+    guard isAnswered else { return try run() }
+    return try context.rowOrigin.writes.acknowledging(syncs: true, on: context.host, run)
   }
 
   /// - Returns: the timer of the time limit. The caller cancels it, and calls `end`.

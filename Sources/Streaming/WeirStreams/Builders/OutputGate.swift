@@ -146,7 +146,7 @@ package final class OutputGate: @unchecked Sendable {
     try misfits?.passOn()
   }
 
-  package func makeDurable() throws { try (target.cell.table?.sink as? TablePersistence)?.makeDurable(isLarge: false) }
+  package func makeDurable() throws { try (target.cell.table?.sink as? TablePersistence)?.makeDurable() }
 
   /// The entries for rows that the table has not taken; nil without a table for them.
   func entries(for columns: [Vector], reason: String) throws -> [Vector]? {

@@ -197,7 +197,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
       if !isInDatabase { attempt { try block.origin.acting(writeWaitingRows) } }
     }
     attempt(writeWaitingRows)
-    if !paused.isEmpty { attempt { try persistence?.makeDurable(isLarge: false) } }
+    if !paused.isEmpty { attempt { try persistence?.makeDurable() } }
     if !paused.isEmpty, node.outputs.hasLostRows.load(ordering: .relaxed) {
       attempt { try gate?.deadLetters?.makeDurable() }
     }

@@ -133,7 +133,7 @@ final class CheckpointRun: @unchecked Sendable {
 
   private func write() throws {
     for table in subscriptions.map({ $0.table }) + written.map({ $0.table }) {
-      try (table.sink as? TablePersistence)?.makeDurable(isLarge: isLarge)
+      try (table.sink as? TablePersistence)?.makeDurable()
     }
     for (index, source) in sources.enumerated() {
       if let stored = try source.progress.durableOffset() { record.offsets[index].stored = stored }

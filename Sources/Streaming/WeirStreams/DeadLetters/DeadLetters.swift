@@ -114,7 +114,7 @@ package final class DeadLetters: Sendable {
 
   /// Syncs the table, for an offset or a ledger that is stored without a checkpoint.
   package func makeDurable() throws {
-    try (table.cell.table?.sink as? TablePersistence)?.makeDurable(isLarge: false)
+    try (table.cell.table?.sink as? TablePersistence)?.makeDurable()
   }
 
   // MARK: Reading

@@ -98,6 +98,7 @@ extension StreamCatalog {
   private static func persistenceOptions(_ call: borrowing Call) throws -> PersistenceOptions {
     var options = PersistenceOptions()
     options.isAsynchronous = try call.flag("asynWrite", default: true)
+    options.delaysAnswers = try !call.flag("asynWrite", default: false)
     options.isCompressed = try call.flag("compress", default: true)
     if let minutes = try call.number("retentionMinutes") {
       guard 0...PersistenceOptions.retentionMinutesMax ~= minutes else {
@@ -110,6 +111,7 @@ extension StreamCatalog {
       throw call.invalid(call.index(of: "flushMode"), "must be 0, or 1 for rows that outlive the machine, got \(mode)")
     }
     options.syncsWrites = mode == 1
+    options.syncsSoon = try call.number("flushMode") == nil
     return options
   }
 }

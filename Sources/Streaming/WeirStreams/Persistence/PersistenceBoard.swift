@@ -16,6 +16,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   private let retries: RetryScheduler
   private let requiresGrants: Bool
   private let workers: [PersistenceWorker]
+  private let syncTimer: SyncTimer
   /// Held while a table gets files or loses them.
   private let monitor = Monitor()
   private var tables: [String: Table] = [:]
@@ -29,6 +30,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     (self.settings, self.host, isReadOnly, self.notify) = (settings, host, site.settings.isReadOnly, notify)
     inventory = Inventory(of: site.settings.directory, on: host.disk)
     offsetFolder = OffsetFolder(of: site)
+    syncTimer = SyncTimer(on: host) { notify("weir: rows are not synced: \(KernelError(converting: $0).text)") }
     workers = (0..<settings.workerCount).map {
       PersistenceWorker(number: $0, on: host, queueRowsMax: settings.queueRowsMax, retries: retries)
     }
@@ -67,6 +69,10 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
         on: host)
       inventory.add(schema, of: StreamCheck.owner(in: directory), as: .manifest)
       files.didWiden = { [inventory] in inventory.add(schema, of: StreamCheck.owner(in: directory), as: .manifest) }
+      if options.syncsSoon {
+        let sync: LogFlush = LogFlush { [weak files] in try files?.sync() }
+        files.didAppend = { [syncTimer] in syncTimer.add(sync) }
+      }
       for loss in files.losses { notify("weir: \(name): \(loss)") }
       for copy in try DamagedLogCopy.all(in: directory, on: host.disk) {
         notify("weir: \(name): \(StreamCheck.advice(for: copy))")
@@ -235,6 +241,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   /// Others have added their last rows.
   func close() -> [ScriptError] {
     let losses: [ScriptError] = end(monitor.withLock { tables.keys.sorted() })
+    syncTimer.stop()
     if !losses.isEmpty { retries.hasLostRows.store(true, ordering: .relaxed) }
     return losses
   }

@@ -7,6 +7,10 @@ struct PersistenceOptions: Sendable {
   var retentionMinutes = 1440
   /// Written rows have reached the disk; else they are with the operating system, and outlive the process only.
   var syncsWrites = false
+  /// Whether an acknowledgement waits for the rows. A given `asynWrite=true` turns it off.
+  var delaysAnswers = true
+  /// Whether rows are synced soon after their write, and before an answer. A given `flushMode` turns it off.
+  var syncsSoon = true
 
   /// A hundred years.
   static let retentionMinutesMax = 52_560_000

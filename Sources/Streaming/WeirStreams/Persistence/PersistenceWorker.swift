@@ -26,8 +26,9 @@ final class WriteQueue: Sendable {
   /// - Throws: `.io` when the disk refuses it, `.interrupted`.
   func drain() throws { try worker.drain(self) }
 
-  /// Waits until the rows that wait now are written.
-  func writeQueuedRows() throws { try worker.writeQueuedRows(of: self) }
+  /// Returns when the rows before an offset that wait now are written, however many follow them.
+  /// - Throws: `.io` when the disk refuses them, `.interrupted`.
+  func writeRows(before offset: Int = .max) throws { try worker.writeRows(before: offset, of: self) }
 
   /// Waits until everything is written, or refused, and takes no more.
   /// - Returns: why rows were lost; nil where none was.
@@ -48,10 +49,15 @@ final class PersistenceWorker: @unchecked Sendable {
     var failure: KernelError?
     /// Whether the scheduler has asked for an attempt.
     var isDue = false
-    /// Whether the thread is writing the first blocks.
+    /// Whether the thread, or a task that waits for them, is writing the first blocks.
     var isWriting = false
     /// Whether the last write has failed.
     var isRefused = false
+
+    /// Whether the first blocks may be taken for a write.
+    var isReady: Bool { !blocks.isEmpty && !isWriting && (failure == nil || isDue) }
+
+    func hasRows(before offset: Int) -> Bool { blocks.waiting.first.map { $0.offsets.lowerBound < offset } ?? false }
   }
 
   struct Status {
@@ -111,10 +117,7 @@ final class PersistenceWorker: @unchecked Sendable {
 
   fileprivate func add(_ rows: MessageBlock, keeping offset: Int, to queue: WriteQueue) throws {
     try monitor.withLock {
-      try wait(for: queue) { entry in
-        let isWritten = entry.blocks.waiting.first.map { $0.offsets.lowerBound >= offset } ?? true
-        return isWritten && entry.blocks.rowCount < queueRowsMax
-      }
+      try wait(for: queue) { !$0.hasRows(before: offset) && $0.blocks.rowCount < queueRowsMax }
       if let place = place(of: queue) {
         entries[place].blocks.append(rows)
         entries[place].origins.add(RowOrigin.current, at: rows.offsets.lowerBound)
@@ -127,14 +130,26 @@ final class PersistenceWorker: @unchecked Sendable {
     try monitor.withLock { try wait(for: queue) { $0.blocks.isEmpty } }
   }
 
-  /// Waits until the rows that wait now are written, however many follow them.
-  /// - Throws: `.io` when the disk refuses them, `.interrupted`.
-  func writeQueuedRows(of only: WriteQueue? = nil) throws {
+  /// Returns when the rows that wait now in any queue are written.
+  func writeQueuedRows() throws { for queue in monitor.withLock({ entries.map(\.queue) }) { try queue.writeRows() } }
+
+  /// The calling task writes the rows itself unless the thread is at it, because a write is quicker than a wake-up.
+  fileprivate func writeRows(before offset: Int, of queue: WriteQueue) throws {
+    var end: Int = offset
+    func takeBlocks() -> [MessageBlock]? {
+      guard let place = place(of: queue) else { return nil }
+      end = min(end, entries[place].blocks.waiting.last?.offsets.upperBound ?? 0)
+      guard entries[place].isReady, entries[place].hasRows(before: end) else { return nil }
+      entries[place].isWriting = true
+      return PersistenceWorker.together(entries[place].blocks.waiting)
+    }
+    while let blocks = monitor.withLock(takeBlocks) {
+      StopFlag.watching(nil) { write(blocks, to: queue) }
+      try Interruption.check()
+    }
     try monitor.withLock {
-      for (queue, end) in entries.map({ ($0.queue, $0.blocks.waiting.last?.offsets.upperBound ?? 0) })
-      where place(of: queue) != nil && queue === only ?? queue {
-        try wait(for: queue) { $0.blocks.waiting.first.map { $0.offsets.lowerBound >= end } ?? true }
-      }
+      guard let place = place(of: queue), entries[place].hasRows(before: end) else { return }
+      try wait(for: queue) { !$0.hasRows(before: end) }
     }
   }
 
@@ -199,12 +214,14 @@ final class PersistenceWorker: @unchecked Sendable {
     var lingers = false
     while let (queue, blocks) = nextBlocks(lingers: lingers) {
       lingers = !host.isSimulated && blocks.reduce(0) { $0 + $1.rowCount } < PersistenceWorker.fewRows
-      var failure: KernelError?
-      do { try queue.files.append(try MessageBlock.joined(blocks)) } catch {
-        failure = KernelError(converting: error)
-      }
-      end(queue, blocks, failure)
+      write(blocks, to: queue)
     }
+  }
+
+  private func write(_ blocks: [MessageBlock], to queue: WriteQueue) {
+    var failure: KernelError?
+    do { try queue.files.append(try MessageBlock.joined(blocks)) } catch { failure = KernelError(converting: error) }
+    end(queue, blocks, failure)
   }
 
   /// After a write of fewer rows, the next ones gather for a millisecond: a write for each would dominate.
@@ -220,7 +237,7 @@ final class PersistenceWorker: @unchecked Sendable {
         isLingering = false
       }
       while !entries.isEmpty {
-        if let place = entries.firstIndex(where: { !$0.blocks.isEmpty && ($0.failure == nil || $0.isDue) }) {
+        if let place = entries.firstIndex(where: \.isReady) {
           var entry = entries.remove(at: place)
           entry.isWriting = true
           entries.append(entry)

@@ -17,6 +17,8 @@ final class StreamFiles: @unchecked Sendable {
   private var shape: TableSnapshot
   /// Called when the schema has been replaced. It is set before the table is shared.
   var didWiden: () -> Void = {}
+  /// Called without the lock when rows have been added. It is set before the table is shared.
+  var didAppend: () -> Void = {}
 
   /// Rows of one entry of the log, unless a write has so many that their entries would be too many.
   private static let entryRows = 1 << 16
@@ -101,6 +103,7 @@ final class StreamFiles: @unchecked Sendable {
       try log.append(entries, syncs: options.syncsWrites || log.isAtStartOfFile)
       WrittenRows.persistedStreams.add(block.rowCount)
     }
+    didAppend()
   }
 
   /// The rows from an offset on: at least one, and no more than needed for `rowsWanted`.
@@ -131,11 +134,19 @@ final class StreamFiles: @unchecked Sendable {
     }
   }
 
-  /// - Parameter isLarge: whether the sync may take long. Appends then go on during most of it.
-  func sync(isLarge: Bool) throws {
-    // Retention may remove a file meanwhile. The second sync reports the errors of the disk.
-    if isLarge { try? host.disk.sync(host.disk.paths(in: directory, of: .file).filter { $0.hasSuffix(".log") }) }
-    try monitor.withLock { if lock != nil { try log.sync() } }
+  /// The rows before this offset have reached the disk.
+  var syncedOffset: Int { monitor.withLock { log.syncedOffset } }
+
+  /// Returns when the written rows before an offset have reached the disk. Appends and reads go on meanwhile, and
+  /// concurrent callers share a sync.
+  /// - Throws: `.io`; then nothing can be added any more.
+  func sync(before offset: Int = .max) throws {
+    let pending: (file: FileSync, end: Int)? = monitor.withLock {
+      lock != nil && log.syncedOffset < min(offset, log.endOffset) ? (log.fileSync, log.endOffset) : nil
+    }
+    guard let pending else { return }
+    try onDisk { try pending.file.sync() }
+    monitor.withLock { if lock != nil { log.noteSync(upTo: pending.end) } }
   }
 
   /// Syncs the rows and records their end, so that a check notices a file that was cut.

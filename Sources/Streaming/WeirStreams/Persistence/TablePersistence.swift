@@ -1,3 +1,4 @@
+import WeirRuntime
 import WeirTables
 
 /// Keeps the rows of a stream table on disk: the sink of its changes.
@@ -11,11 +12,16 @@ final class TablePersistence: ChangeSink, RowLog {
   let waiting: AppendQueue?
   /// The most rows that a restart brings back into memory; nil for all.
   let loadedRows: Int?
+  /// The steps that an acknowledgement waits for; nil for one that the options do not ask for.
+  private let writing: LogFlush?
+  private let syncing: LogFlush?
 
   init(_ name: String, _ options: PersistenceOptions, _ files: StreamFiles, _ queue: WriteQueue?, loadedRows: Int?) {
     self.loadedRows = loadedRows
     (self.name, self.options, self.files, self.queue) = (name, options, files, queue)
     waiting = !options.isAsynchronous && options.syncsWrites ? AppendQueue() : nil
+    writing = options.delaysAnswers && queue != nil ? LogFlush { [weak queue] in try queue?.writeRows() } : nil
+    syncing = options.delaysAnswers && options.syncsSoon ? LogFlush { [weak files] in try files?.sync() } : nil
   }
 
   var isDurable: Bool { true }
@@ -37,11 +43,15 @@ final class TablePersistence: ChangeSink, RowLog {
     try write(MessageBlock(rows), keeping: offset)
   }
 
-  /// Returns when the rows that were appended so far would outlive a power failure.
+  /// Whether the rows before an offset would outlive a power failure.
+  func isDurable(before offset: Int) -> Bool { offset <= files.syncedOffset }
+
+  /// Returns when the rows before an offset, or else all that were appended so far, would outlive a power failure.
+  /// Concurrent callers share a sync, and appends go on meanwhile.
   /// - Throws: `.io`, `.interrupted`
-  func makeDurable(isLarge: Bool) throws {
-    try queue?.writeQueuedRows()
-    if !options.syncsWrites { try files.sync(isLarge: isLarge) }
+  func makeDurable(before offset: Int = .max) throws {
+    try queue?.writeRows(before: offset)
+    try files.sync(before: offset)
   }
 
   func deferredChange(of table: Table, before: TableSnapshot) throws -> any DeferredChange {
@@ -53,6 +63,9 @@ final class TablePersistence: ChangeSink, RowLog {
   /// - Throws: `.io`, `.interrupted`; then the rows are not written, and will not be.
   fileprivate func write(_ rows: MessageBlock, keeping offset: Int) throws {
     if let queue { try queue.add(rows, keeping: offset) } else { try files.append(rows) }
+    guard let writes = SessionWrites.current else { return }
+    if let writing { writes.note(write: writing) }
+    if let syncing { writes.note(sync: syncing) }
   }
 }
 
@@ -110,7 +123,7 @@ extension Table {
 
   /// Returns when the rows of a persisted stream table are on its disk, also with `asynWrite`.
   /// - Throws: `.io`, `.interrupted`
-  package func makeRowsDurable() throws { try (sink as? TablePersistence)?.makeDurable(isLarge: false) }
+  package func makeRowsDurable() throws { try (sink as? TablePersistence)?.makeDurable() }
 
   /// Nil for a table without rows on disk.
   package var firstOffsetOnDisk: Int? {

@@ -97,6 +97,8 @@ package final class SeriesSite: @unchecked Sendable {
   /// The size of all heads above which replay flushes them.
   var replayedHeadBytesMax = Int.max
   private(set) lazy var segments = SegmentDirectory(home.map { (directory($0), $0.disk) }, site.host.threads)
+  let syncTimer: SyncTimer
+  /// Syncs the journal after a `wal_fsync_period`.
   let syncing: AlarmThread
   let notifying: AlarmThread
   let dropping: AlarmThread
@@ -105,6 +107,7 @@ package final class SeriesSite: @unchecked Sendable {
   private init(_ session: SessionContext) {
     (site, catalog) = (session.site, session.catalog)
     network = StreamNetwork(lock, session.host.threads)
+    syncTimer = SyncTimer(on: session.host)
     syncing = AlarmThread(session.host, name: "weir journal")
     notifying = AlarmThread(session.host, name: "weir notices", stackBytes: sessionStackBytes)
     dropping = AlarmThread(session.host, name: "weir ttl", stackBytes: sessionStackBytes)

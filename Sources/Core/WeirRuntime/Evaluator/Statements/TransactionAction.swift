@@ -21,7 +21,9 @@ final class TransactionAction: Action {
     session.canSpread = false
     defer { session.canSpread = canSpread }
     do {
-      return try TableTransaction.perform(isCommitted: isCommitted) { try body.run(frame) }
+      let completion: Completion = try TableTransaction.perform(isCommitted: isCommitted) { try body.run(frame) }
+      if isCommitted { try session.syncCommit() }
+      return completion
     } catch { throw placed(error) }
   }
 }
@@ -35,6 +37,12 @@ extension SessionContext {
       // Each statement waits for the handlers of earlier rows, which may need a table that the transaction has locked.
       if !TableTransaction.isRunning { try site.services.settle() }
       try TableTransaction.performStrictly(body)
+      try syncCommit()
     }
+  }
+
+  /// The outermost commit makes all rows that the session has written durable.
+  fileprivate func syncCommit() throws {
+    if !TableTransaction.isRunning { try SessionWrites.current?.flush(syncs: true, on: host) }
   }
 }

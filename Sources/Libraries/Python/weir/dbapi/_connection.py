@@ -55,8 +55,11 @@ class Connection:
         return self.cursor().executemany(operation, seq_of_parameters)
 
     def commit(self) -> None:
-        """Each statement is committed already, so this only lets a later `rollback` pass."""
+        """Each statement is committed already. This returns when its rows are synced to the disk."""
         self._check_open()
+        if self._clean_count != self.session._task_count:
+            with _errors.translated():
+                self.session.run("transaction {}")
         self._clean_count = self.session._task_count
 
     def rollback(self) -> None:

@@ -101,9 +101,9 @@ package struct InformationSchema {
       let own: [Scalar] = [
         .text(database.name), moment(database.created), .integer(Int64(database.tables.count)),
         .text(database.precision.rawValue), .integer(1), .integer(1), .text("ready"),
-        .integer(database.syncDelay == nil ? 1 : 2), .text(Retention.text(database.retention.spanMilliseconds)),
+        .integer(database.walLevel), .text(Retention.text(database.retention.spanMilliseconds)),
         keep.map { .text($0.joined(separator: ",")) } ?? .null, .text("none"),
-        database.syncDelay.map { .integer($0 / 1_000_000) } ?? .null,
+        database.fsyncPeriod.map { .integer($0) } ?? .null,
       ]
       return own + defaults
     }

@@ -1,5 +1,6 @@
 import WeirHost
 import WeirLog
+import WeirRuntime
 import WeirTables
 
 /// The file that makes time-series databases durable: an image of everything, and after it the effects since.
@@ -14,8 +15,9 @@ final class SeriesJournal {
   let disk: any Disk
   private var log: SharedLog
   private(set) var number: Int
-  /// Whether the name of the file has reached the disk. Until then a power failure brings the file before it back.
-  private(set) var isNameDurable = true
+  private let syncer: JournalSync
+  private let syncing: LogFlush
+  var isNameDurable: Bool { syncer.isNameDurable }
   /// Where the image ends.
   private var imageBytes: Int
 
@@ -23,7 +25,7 @@ final class SeriesJournal {
   private var later: [[UInt8]]?
   /// About the memory that such records have taken since the image was begun.
   private var laterBytes = 0
-  /// Whether a sync has promised that records in `later` are on the disk.
+  /// Whether a sync may promise that records in `later` are on the disk.
   private var hasSyncedLater = false
 
   /// Records of effects that have been applied, and that the disk has refused. They go before any other record.
@@ -52,6 +54,9 @@ final class SeriesJournal {
   private init(_ directory: String, _ disk: any Disk, _ log: SharedLog, number: Int, imageBytes: Int) {
     (self.directory, self.disk, self.log) = (directory, disk, log)
     (self.number, self.imageBytes) = (number, imageBytes)
+    let syncer: JournalSync = JournalSync(log, on: disk)
+    self.syncer = syncer
+    syncing = LogFlush { [weak syncer] in try syncer?.sync() }
   }
 
   // MARK: Files
@@ -145,7 +150,7 @@ final class SeriesJournal {
     let log = try draft(in: directory, disk, isFirst: true, tell: nil) { _ in }
     try name(log, 0, in: directory, disk)
     let journal = SeriesJournal(directory, disk, log, number: 0, imageBytes: log.byteCount)
-    journal.isNameDurable = false
+    journal.syncer.follow(log)
     try journal.sync()
     return journal
   }
@@ -353,9 +358,14 @@ final class SeriesJournal {
   func sync() throws {
     if isRenewing { hasSyncedLater = true }
     try log.sync()
-    guard !isNameDurable else { return }
-    try onDisk { try disk.syncDirectory(directory) }
-    isNameDurable = true
+    try syncer.sync()
+  }
+
+  /// Has the records so far synced before the next acknowledgement, and else in the background.
+  func syncSoon(by timer: SyncTimer) {
+    if isRenewing { hasSyncedLater = true }
+    SessionWrites.current?.note(sync: syncing)
+    timer.add(syncing)
   }
 
   /// Syncs the file and records its length, so that the next process notices a file that was cut.
@@ -434,7 +444,7 @@ final class SeriesJournal {
     log = draft
     number += 1
     (self.imageBytes, queued, retryBytes) = (imageBytes, [], 0)
-    isNameDurable = false
+    syncer.follow(draft)
   }
 
   /// Makes the name of the file `number` durable, and removes the files before it. It needs no lock.
@@ -453,5 +463,5 @@ final class SeriesJournal {
   }
 
   /// Called when `removeFiles` has succeeded for the present file.
-  func noteDurableName() { isNameDurable = true }
+  func noteDurableName() { syncer.noteDurableName(of: log.fileSync) }
 }

@@ -149,12 +149,18 @@ extension SeriesSite {
   /// Makes a record as durable as the databases want it.
   /// - Throws: `.io`, with an unknown outcome: the effects have been applied.
   func finishRecord(_ databases: [SeriesDatabase]) throws {
-    guard let journal, !isRepeating, let delay = databases.compactMap(\.syncDelay).min() else { return }
+    for database in databases { try finishRecord(of: database) }
+    if databases.isEmpty, !isRepeating { journal?.syncSoon(by: syncTimer) }
+  }
+
+  func finishRecord(of database: SeriesDatabase) throws {
+    guard let journal, !isRepeating else { return }
+    guard let delay = database.syncDelay else { return journal.syncSoon(by: syncTimer) }
     do {
       if delay == 0 {
         try journal.sync()
         try writeHeldMessages()
-      } else {
+      } else if delay != SeriesDatabase.neverSynced {
         try syncing.ring(within: delay) { [weak self] in self?.syncJournal() }
       }
     } catch { throw Self.unknownOutcome(of: error) }
@@ -216,6 +222,7 @@ extension SeriesSite {
   }
 
   func closeJournal() -> [ScriptError] {
+    syncTimer.stop()
     syncing.stop()
     guard let journal else { return [] }
     do {

@@ -138,7 +138,7 @@ extension SeriesSite {
     }
     guard isAdded else { return false }
     do { try network.announceRow(of: store, now: now) } catch { throw Self.unknownOutcome(of: error) }
-    if database.syncDelay != nil { try finishRecord([database]) }
+    try finishRecord(of: database)
     WrittenRows.series.add(1)
     if isFull || now >= nextExpiry { try flushIfDue() }
     return true

@@ -139,7 +139,8 @@ extension StatementRun {
       return try declared(
         database.name,
         "CREATE DATABASE `\(database.name)`\(database.retention.options) PRECISION '\(database.precision.rawValue)'"
-          + (database.syncDelay.map { " WAL_LEVEL 2 WAL_FSYNC_PERIOD \($0 / 1_000_000)" } ?? ""))
+          + (database.syncDelay == nil ? "" : " WAL_LEVEL \(database.walLevel)")
+          + (database.fsyncPeriod.map { " WAL_FSYNC_PERIOD \($0)" } ?? ""))
     case ["alive"], ["cluster", "alive"]:
       let status = try ValueForm.integer.vector([1], TextPool())
       return .table(try Table(names: ["status"], columns: [session.prefersTimeSeries ? status.cast(to: .int) : status]))

@@ -108,7 +108,7 @@ struct StatementRun {
   }
 
   /// With `wal_level 2` statements reach the disk within `wal_fsync_period` milliseconds.
-  /// - Returns: nanoseconds; nil with `wal_level 1`.
+  /// - Returns: the value of `SeriesDatabase.syncDelay`.
   private func syncDelay(_ options: [Argument]) throws -> Int64? {
     func number(_ name: String, _ range: ClosedRange<Int64>) throws -> Int64? {
       guard let option = options.last(where: { $0.keyword?.text.lowercased() == name }) else { return nil }
@@ -119,7 +119,7 @@ struct StatementRun {
       return Int64(number)
     }
     let (level, period) = (try number("wal_level", 1...2), try number("wal_fsync_period", 0...180_000))
-    return level == 2 ? (period ?? 3000) * 1_000_000 : nil
+    return level.map { $0 == 2 ? (period ?? 3000) * 1_000_000 : SeriesDatabase.neverSynced }
   }
 
   /// `alter`, `flush`, `trim` and `compact database`.

@@ -6,9 +6,14 @@ package final class SeriesDatabase {
   let name: String
   package let precision: TimePrecision
   let created: Int64
-  /// Nanoseconds after which a statement has to be on the disk, whatever happens to the machine; nil where it only has
-  /// to outlive the process.
+  /// The `wal_fsync_period` of `wal_level 2` in nanoseconds, or `neverSynced`. Without a `wal_level` it is nil, and a
+  /// statement is synced before it is acknowledged.
   var syncDelay: Int64?
+  /// The `syncDelay` of a given `wal_level 1`, whose statements only have to outlive the process.
+  static let neverSynced: Int64 = -1
+  /// In milliseconds; nil without `wal_level 2`.
+  var fsyncPeriod: Int64? { syncDelay.flatMap { $0 == Self.neverSynced ? nil : $0 / 1_000_000 } }
+  var walLevel: Int64 { fsyncPeriod == nil ? 1 : 2 }
   package var retention = Retention()
   /// The site in which its virtual tables find their sources.
   weak var site: (any StoreSite)?
