@@ -3,16 +3,19 @@ import Testing
 import WeirHost
 import WeirTables
 
-/// Each allocation and each disk call of a statement fails in turn. The statement then has happened or not, as it says;
-/// later statements work; and the next process has the rows of the model.
+/// Each allocation and each disk call of a statement fails in turn, and it is stopped at each check. The statement then
+/// has happened or not, as it says; later statements work; and the next process has the rows of the model.
 @Suite struct FailureInTheMiddleTests {
   enum Fault: CaseIterable, Sendable {
-    case allocation, diskChange, diskRead
+    case allocation, diskChange, diskRead, stop
 
     /// Runs `body`, in which the call with this number fails.
     /// - Returns: whether there were so many calls.
-    func strikes(call number: Int, _ disk: MemoryDisk, _ reads: UnreadableDisk, _ body: () -> Void) -> Bool {
+    func strikes(
+      call number: Int, _ life: StoredLife, _ disk: MemoryDisk, _ reads: UnreadableDisk, _ body: () -> Void
+    ) -> Bool {
       switch self {
+      case .stop: return life.stopping(atCheck: number, body)
       case .allocation:
         let fault = AllocationFault(failing: number)
         fault.whileActive(body)
@@ -96,7 +99,7 @@ import WeirTables
       let life = try kind.life(on: reads)
       if step != nil { try life.run(kind.opening) }
       var outcome: Result<StoredKind.Rows?, any Error> = .success(nil)
-      let isReached = fault.strikes(call: call, disk, reads) {
+      let isReached = fault.strikes(call: call, life, disk, reads) {
         outcome = Result {
           try life.run(step?.script ?? kind.opening)
           return try step == nil ? kind.rows(in: life) : nil
@@ -111,9 +114,10 @@ import WeirTables
       case .failure(let error):
         let message = StoredLife.message(error)
         context += " (\(message))"
-        models = message.contains("the outcome is unknown") ? [before, after] : [before]
+        // A stop may come when the statement is complete.
+        models = fault == .stop || message.contains("the outcome is unknown") ? [before, after] : [before]
         // A search table whose shards lack a message asks for a restart.
-        if step == nil || (kind == .search && models.count > 1) { try life.run(kind.opening) }
+        if step == nil || (kind == .search && fault != .stop && models.count > 1) { try life.run(kind.opening) }
       }
       try Self.require(try kind.rows(in: life), among: models)
       // These logs may have lost records when a sync fails, and take no more.

@@ -44,6 +44,16 @@ final class StoredLife {
     return nil
   }
 
+  /// Runs `body`, in which the check of the stop flag with this number finds it raised.
+  /// - Returns: whether there were so many checks.
+  func stopping(atCheck number: Int, _ body: () -> Void) -> Bool {
+    let cancellation = session.cancellation
+    let fault = StopFault(atCheck: number) { cancellation.request() }
+    fault.whileActive(body)
+    cancellation.reset()
+    return fault.hasStruck
+  }
+
   static func message(_ error: any Error) -> String { ScriptError.list(error)[0].text }
 
   private final class Lines: OutputSink, Sendable {

@@ -17,6 +17,8 @@ final class SimulatedTask: SteppedTask, @unchecked Sendable {
   var isAstray = false
   /// Whether the task is inside `Simulation.keepingTurn`.
   var keepsTurn = false
+  /// Only the task's own turn touches it.
+  private var isWaitInterruptible = false
   /// Why the last wait will never end.
   var deadlock: String?
   /// Changed by the task itself while it runs.
@@ -79,9 +81,16 @@ final class SimulatedTask: SteppedTask, @unchecked Sendable {
   }
 
   /// Announces the next wait, so that the event can occur before the task pauses.
-  func prepare(_ wait: Wait) { simulation.prepare(self, wait) }
+  func prepare(_ wait: Wait) {
+    isWaitInterruptible = wait.isInterruptible
+    simulation.prepare(self, wait)
+  }
   /// Gives the turn away, and returns when the wait is over and the task has its turn again.
-  func pause() { simulation.pause(self) }
+  func pause() {
+    simulation.pause(self)
+    // A request to stop ends each wait at once, so no virtual time would pass in which a grace could end.
+    if isWaitInterruptible, StopFlag.isDeferred { context?.pointee.stopGrace = .until(Deadline(milliseconds: 0)) }
+  }
   /// Ends the wait of the task at the present time.
   func wake() { simulation.wake(self) }
 

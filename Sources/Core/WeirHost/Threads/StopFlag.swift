@@ -11,7 +11,44 @@ package enum StopFlag {
   package static var ofThisTask: Flag? { TaskContext.current.pointee.stopFlag }
 
   /// Whether this task was asked to stop.
-  package static var isRaised: Bool { ofThisTask?.pointee.load(ordering: .relaxed) ?? false }
+  package static var isRaised: Bool {
+    StopFault.noteCheck()
+    return isSet && !hasGrace
+  }
+
+  /// Whether this task was asked to stop, and goes on because it is inside `deferring`.
+  package static var isDeferred: Bool { isSet && hasGrace }
+
+  private static var isSet: Bool { ofThisTask?.pointee.load(ordering: .relaxed) ?? false }
+
+  enum Grace {
+    case none
+    /// It begins when the task first sees its flag raised.
+    case unused
+    case until(Deadline)
+  }
+
+  private static let graceMilliseconds: Int = 2000
+
+  private static var hasGrace: Bool {
+    let context = TaskContext.current
+    if case .unused = context.pointee.stopGrace {
+      context.pointee.stopGrace = .until(Deadline(milliseconds: graceMilliseconds))
+    }
+    if case .until(let end) = context.pointee.stopGrace { return !end.isOver }
+    return false
+  }
+
+  /// Lets the calling task go on for two seconds after a request to stop, for work that cannot be taken back.
+  /// - Returns: false inside of such work. Otherwise `endDeferring` has to follow.
+  package static func deferring() -> Bool {
+    let context = TaskContext.current
+    guard case .none = context.pointee.stopGrace else { return false }
+    context.pointee.stopGrace = .unused
+    return true
+  }
+
+  package static func endDeferring() { TaskContext.current.pointee.stopGrace = .none }
 
   /// Runs `body` with `flag` as the stop flag of this task.
   package static func watching<Value: ~Copyable>(_ flag: Flag?, _ body: () throws -> Value) rethrows -> Value {

@@ -6,6 +6,8 @@ import CLibrary
 struct TaskContext {
   /// Nil when the task cannot be stopped.
   var stopFlag: StopFlag.Flag?
+  /// See `StopFlag.deferring`.
+  var stopGrace: StopFlag.Grace = .none
   /// Whether the task is inside the body of a parallel loop.
   var isInsideLoop = false
   /// Nil outside of simulations.

@@ -62,6 +62,7 @@ final class WorkerPool: @unchecked Sendable {
     while let loop = nextLoop() {
       TaskContext.current.pointee.inheritedLocals = loop.inheritedLocals
       TaskContext.current.pointee.leader = loop.leader
+      TaskContext.current.pointee.stopGrace = loop.stopGrace
       StopFlag.watching(loop.stopFlag) { loop.run() }
       TaskContext.current.pointee.leader = nil
       TaskContext.current.pointee.inheritedLocals = []
@@ -112,6 +113,7 @@ private final class ParallelLoop: @unchecked Sendable {
   let count: Int
   /// That of the task that started the loop.
   let stopFlag = StopFlag.ofThisTask
+  let stopGrace = TaskContext.current.pointee.stopGrace
   let inheritedLocals = TaskContext.current.pointee.inheritedLocals
   let leader = TaskContext.current
   var helpers = 0

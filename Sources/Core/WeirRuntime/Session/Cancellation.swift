@@ -92,6 +92,7 @@ package final class Cancellation: @unchecked Sendable {
     // Lowered first: a request that comes now raises them again.
     _ = attention.pointee.exchange(false, ordering: .sequentiallyConsistent)
     if isBorrowed { _ = flag.pointee.exchange(false, ordering: .sequentiallyConsistent) }
+    if isBorrowed, StopFlag.isDeferred { callAttention() }
     guard isBorrowed ? StopFlag.isRaised : flag.pointee.load(ordering: .sequentiallyConsistent) else { return false }
     if isBorrowed { Cancellation.raise(flag) } else { callAttention() }
     return true

@@ -442,7 +442,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       rowCounts[0] += 1
       if snapshots?.took(1, message: message) == true { pipelineNode.isDue.store(true, ordering: .relaxed) }
       guard case .result(let row, let count) = outcome else { return nil }
-      return try waits.collecting { try output.write(row, count: count, of: core, clock) }
+      do { return try waits.collecting { try output.write(row, count: count, of: core, clock) } } catch {
+        throw noting(failedOutput: error)
+      }
     }
     return isTaken
   }
@@ -570,7 +572,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
           try rejected?.writeOrNoteFailure()
           if let checkpoint, core.droppedRowCount > checkpoint.droppedRowCount { try warnOfDroppedRows() }
           if snapshots?.took(rowCount, message: message) == true { pipelineNode.isDue.store(true, ordering: .relaxed) }
-          if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }
+          do {
+            if writesResults {
+              try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads)
+            }
+          } catch { throw noting(failedOutput: error) }
         } catch {
           rejected?.takeBack()
           if let checkpoint, ErrorCause.of(error) == .warning { try restore(checkpoint) }
@@ -622,7 +628,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       let outerZone: SessionZone? = SessionZone.ofTask.value
       SessionZone.ofTask.value = zone
       defer { SessionZone.ofTask.value = outerZone }
-      full = try visits ? visiting(body) : hold(body)
+      full = try visits ? visiting { try whole(body) } : hold { try whole(body) }
     } catch {
       note(error)
       throw error
@@ -630,6 +636,24 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     guard let full else { return }
     for subscription in full.subscriptions { subscription.catchUp() }
     for wait in full.others { wait() }
+  }
+
+  /// Lets a batch end although the task is asked to stop. A graph stops at once, because it replays the batch.
+  @inline(__always)
+  private func whole(_ batch: () throws -> PostponedWaits.Collected?) throws -> PostponedWaits.Collected? {
+    if let refusal { throw refusal }
+    let defers: Bool = pipelineNode.owner == nil && StopFlag.deferring()
+    defer { if defers { StopFlag.endDeferring() } }
+    return try batch()
+  }
+
+  /// Refuses further rows if a stop has kept results from the output, whose rows the states have taken.
+  @inline(never)
+  private func noting(failedOutput error: any Error) -> any Error {
+    if ScriptError(error, at: .none).kind == .interrupted, states != nil, pipelineNode.owner == nil {
+      refusal = KernelError.value("the engine `\(name)` takes no more rows, because a stop has lost results")
+    }
+    return error
   }
 
   @inline(__always)
