@@ -272,7 +272,10 @@ final class SnapshotNode: Node {
   override func eval(_ frame: Frame) throws -> Cell {
     let value = try frame.table(table)
     do {
-      if let table = value.table { return .table(Table(try frame.snapshot(of: table))) }
+      if let table = value.table {
+        if let rows = try frame.retainedRows(of: table) { return Cell(object: rows, kind: .resource) }
+        return .table(Table(try frame.snapshot(of: table)))
+      }
       // The query reads the columns that it needs, partition by partition.
       if let table = value.segmentedTable, let view = try frame.partitions(of: value) {
         return Cell(object: PartitionChoice(table, .version(view)), kind: .resource)

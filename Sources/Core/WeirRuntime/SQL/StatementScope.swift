@@ -129,9 +129,15 @@ extension Frame {
     return statement != nil || table.trackingTransaction != nil || value.table == nil
   }
 
-  /// The statement's version of a partitioned table; nil for another value.
+  /// The statement's version of a stream table with rows that are only on disk; nil for any other table.
+  package func retainedRows(of table: Table) throws -> (any PartitionView & SegmentedTable)? {
+    table.showsRowsOnDisk ? try table.retainingSink?.retainedRows(upTo: try snapshot(of: table)) : nil
+  }
+
+  /// The statement's version of a table that is read in parts; nil for another value.
   package func partitions(of value: borrowing Cell) throws -> (any PartitionView)? {
-    try value.segmentedTable.map { try statement?.versions.partitions(of: $0) ?? $0.partitions() }
+    if let table = value.table { return try retainedRows(of: table) }
+    return try value.segmentedTable.map { try statement?.versions.partitions(of: $0) ?? $0.partitions() }
   }
 
   /// Makes `view` the statement's version of the table that it changes.

@@ -13,7 +13,8 @@ extension StreamCatalog {
       let (table, name) = (try streamTable(call), try call.string(1))
       let purge = try purge(call, usualRows: cacheRows)
       let loadedRows = try call.number("preCache") ?? purge?.rowsMax
-      let options = try persistenceOptions(call)
+      var options = try persistenceOptions(call)
+      options.showsRetainedRows = try StreamCatalog.purge(call, usualRows: nil) == nil && call.number("preCache") == nil
       let board = try PersistenceBoard.of(call.session)
       // The object that has the name now keeps it when the table cannot be persisted.
       try board.check(table, as: name)

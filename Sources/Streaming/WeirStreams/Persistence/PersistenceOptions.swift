@@ -11,6 +11,8 @@ struct PersistenceOptions: Sendable {
   var delaysAnswers = true
   /// Whether rows are synced soon after their write, and before an answer. A given `flushMode` turns it off.
   var syncsSoon = true
+  /// Whether queries also read the rows that have left the memory.
+  var showsRetainedRows = false
 
   /// A hundred years.
   static let retentionMinutesMax = 52_560_000

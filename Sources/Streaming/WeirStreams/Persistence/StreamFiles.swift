@@ -7,6 +7,9 @@ import WeirTables
 final class StreamFiles: @unchecked Sendable {
   // Unchecked: what changes is read and written under the monitor.
   let directory: String
+  let extremes: PartExtremes = PartExtremes()
+  /// The offset of the first row that this process has added, or will add.
+  let firstNewOffset: Int
   private let host: Host
   private let options: PersistenceOptions
   private let monitor = Monitor()
@@ -52,6 +55,7 @@ final class StreamFiles: @unchecked Sendable {
       }
       return try hasTable && preservesDamage ? DamagedLogCopy.preserving(directory, on: disk, by: open) : open()
     }
+    firstNewOffset = log.endOffset
   }
 
   /// Runs steps that may make or remove a table. An error after the table has come or gone has an unknown outcome.
