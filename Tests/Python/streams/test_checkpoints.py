@@ -63,7 +63,7 @@ def test_members_that_disagree_are_named(tmp_path: Path) -> None:
     shutil.rmtree(tmp_path / "b")
     assert "`entry` has no state in the checkpoint" in run(tmp_path, START + "feed(1)")[1]
     assert "resumes at offset 3, but" in run(tmp_path, START.replace("offset=-2", "offset=0"))[1]
-    assert "without the engine `router`" in run(tmp_path, START.replace("`router", "`other") + "feed(1)")[1]
+    assert "without the engine `router`" in run(tmp_path, START.replace("`router", "`other") + "feed(1)", 1)[1]
     unsaved = START.replace('snapshotDir=getHomeDir() + "/b", snapshotIntervalInMsgCount=100', "keepOrder=true")
     assert "`entry` has no snapshots" in run(tmp_path, unsaved + "feed(1)")[1]
 

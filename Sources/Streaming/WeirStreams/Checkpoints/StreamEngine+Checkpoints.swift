@@ -73,6 +73,12 @@ extension StreamEngine {
       borrowedSnapshots = saved
       resumeClock()
     }
+    do { try hub.requireMembers(around: self) } catch {
+      // No checkpoint passes the refused rows, so the next start gets them again.
+      hub.noteLoss(error, at: pipelineNode)
+      refusal = error
+      throw error
+    }
     hasJoined = true
     hub.checkMembers(around: self)
   }

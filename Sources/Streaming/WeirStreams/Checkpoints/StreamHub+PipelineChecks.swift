@@ -3,6 +3,28 @@ import WeirTables
 
 // The warnings about pipelines that would not recover, or have not recovered, exactly.
 extension StreamHub {
+  /// Refuses the rows of a pipeline that would lose states by going on. A graph plans its changes itself.
+  func requireMembers(around engine: StreamEngine) throws {
+    let node: PipelineNode = engine.pipelineNode
+    guard node.owner == nil else { return }
+    let (absent, isOutside): ([CheckpointRecord.Member], Bool) = monitor.withLock {
+      let names: [String] = pipelines.nodes.compactMap { $0.engine?.name }
+      let absent = node.record?.members.filter { !names.contains($0.name) }
+      let isOutside: Bool = engine.groupID.flatMap { node.pipeline?.hasSource(outside: $0) } == true
+      return (node.status.count == 0 && node.lease == nil ? absent ?? [] : [], isOutside)
+    }
+    for member in absent where try SnapshotFile(member: member, disk: host.disk).read() != nil {
+      throw KernelError(
+        refusing: .partialCheckpoint,
+        "the engine `\(engine.name)` cannot resume without the engine `\(member.name)` of its checkpoint",
+        spelling: "create all engines before you subscribe, or remove \(member.name).* in \(member.directory)")
+    }
+    guard isOutside, let group = engine.groupID else { return }
+    throw KernelError(
+      refusing: .localEngine, "the engine `\(engine.name)` is fed by a subscription that is not in its raft group",
+      spelling: "pass `raftGroup=\(group)` to `subscribeTable`, or create the engine without `raftGroup`")
+  }
+
   /// Compares the pipeline of an engine with its checkpoint, before the engine's first rows in that pipeline.
   func checkMembers(around engine: StreamEngine) {
     var findings: [String] = []
@@ -26,12 +48,6 @@ extension StreamHub {
         if first > 0, nodes.contains(where: { $0.status.message == first - 1 }) { continue }
         findings.append("resumes at offset \(offset.handled + 1), but \(offset.topic) began at \(first)")
       }
-    }
-    if let group = engine.groupID, monitor.withLock({ engine.pipelineNode.pipeline?.hasSource(outside: group) }) == true
-    {
-      engine.warn(
-        .localEngine, "keeps its state on this node, because a subscription that feeds it is not in its raft group",
-        hint: "pass `raftGroup=\(group)` to `subscribeTable`")
     }
     for finding in findings {
       engine.warn(

@@ -52,10 +52,16 @@ package final class EngineRecipe: Sendable {
   /// Whether the engine of another recipe is a copy of this one's.
   package func accepts(_ other: EngineRecipe) -> Bool { owner.admits(other.owner) && definition == other.definition }
 
-  /// - Returns: nil without `raftGroup`, and with a warning for an engine that cannot follow its group.
+  /// - Returns: nil without `raftGroup`, and with a warning outside a cluster.
+  /// - Throws: in a cluster, for an engine that cannot follow its group.
   static func of(_ call: borrowing Call, name: String, inputs: [TableSnapshot]) throws -> EngineRecipe? {
     guard call.isGiven("raftGroup"), !call[call.index(of: "raftGroup")].isNull else { return nil }
     do { return try running.value ?? EngineRecipe(call, name, inputs) } catch let error as KernelError {
+      guard !(call.session.site.network is any PublishingNetwork) else {
+        throw KernelError(
+          refusing: .localEngine, "the engine `\(name)` cannot follow its `raftGroup`",
+          spelling: "\(error.text), or leave `raftGroup` out for an engine of this node")
+      }
       try WarningOrigin(call).warn(
         .localEngine, "the engine `\(name)` runs only on this node, in spite of `raftGroup`", hint: error.text)
       return nil
