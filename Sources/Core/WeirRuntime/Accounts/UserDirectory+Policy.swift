@@ -194,6 +194,12 @@ extension UserDirectory: AccessPolicy {
     state.withLock { $0.accounts.owners[object.ownerKey] != nil }
   }
 
+  /// The user with limited rights who owns a stored table, or else its database; nil for the administrators.
+  package func owner(of object: SecuredObject) -> String? {
+    let database = SecuredObject(object.kind, database: object.database)
+    return state.withLock { $0.accounts.owners[object.ownerKey] ?? $0.accounts.owners[database.ownerKey] }
+  }
+
   package func noteCreation(of object: SecuredObject, by identity: Identity) throws {
     // Without the file, a partitioned database without an owner is one of an earlier process.
     let isRecorded = isLimited(identity) || (!isDurable && object.kind == .partitioned && object.table == nil)

@@ -31,6 +31,8 @@ package enum ExtensionHook: Sendable {
   case timeSeries(@Sendable (SessionContext) -> any TimeSeriesStatements)
   /// Finds the stream table with the changes of a wide table, by its `publishedName`.
   case wideFeed(@Sendable (String, SessionContext) throws -> Table?)
+  /// Opens the change log of that wide table.
+  case wideChanges(@Sendable (String, SessionContext) throws -> (any NumberedChanges)?)
   /// Returns the limits of TDengine that a statement exceeds. With `readsTables`, the task holds the lock of the
   /// time-series tables; otherwise only the text is checked.
   case refusals(@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])

@@ -17,6 +17,7 @@ package final class FunctionCatalog: Sendable {
   // The hooks of the extensions, each nil where none has it: see `ExtensionHook`.
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
   package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
+  package let wideChanges: (@Sendable (String, SessionContext) throws -> (any NumberedChanges)?)?
   package let refusals: (@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])?
   let copyCheck: (@Sendable (HomeCheck) throws -> Void)?
   let serverRules: (any ServerRules)?
@@ -55,6 +56,7 @@ package final class FunctionCatalog: Sendable {
     urls = hooks.compactMap { if case .urls(let locate) = $0 { locate } else { nil } }.first
     files = hooks.compactMap { if case .files(let open) = $0 { open } else { nil } }.first
     timeSeries = hooks.compactMap { if case .timeSeries(let site) = $0 { site } else { nil } }.first
+    wideChanges = hooks.compactMap { if case .wideChanges(let open) = $0 { open } else { nil } }.first
     wideFeed = hooks.compactMap { if case .wideFeed(let find) = $0 { find } else { nil } }.first
     refusals = hooks.compactMap { if case .refusals(let check) = $0 { check } else { nil } }.first
     copyCheck = hooks.compactMap { if case .copyCheck(let make) = $0 { make } else { nil } }.first

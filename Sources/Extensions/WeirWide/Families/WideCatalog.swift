@@ -7,7 +7,12 @@ package enum WideCatalog {
   package static var `extension`: LanguageExtension {
     Extension(
       topics: [FunctionTopic("Wide tables", declarations).forEveryone],
-      hooks: [.wideFeed { try WideSite.of($1).feed(named: $0) }])
+      hooks: [
+        .wideFeed { try WideSite.of($1).feed(named: $0) },
+        .wideChanges { name, session in
+          try WideSite.of(session).table(named: name).map { ChangeFollower($0, notify: session.site.settings.notify) }
+        },
+      ])
   }
 
   package static let declarations: [Builtin] = tables + writes + changes

@@ -67,10 +67,12 @@ package final class WideSite: SiteService {
   }
 
   /// The stream table with the changes of the table `instance.table`; nil when there is no such table.
-  package func feed(named name: String) throws -> Table? {
+  package func feed(named name: String) throws -> Table? { try table(named: name)?.feedTable() }
+
+  /// - Parameter name: `instance.table`.
+  func table(named name: String) throws -> WideTable? {
     for dot in name.indices where name[dot] == "." {
-      guard let table = try find(String(name[dot...].dropFirst()), in: String(name[..<dot])) else { continue }
-      return try table.feedTable()
+      if let table = try find(String(name[dot...].dropFirst()), in: String(name[..<dot])) { return table }
     }
     return nil
   }

@@ -23,6 +23,8 @@ final class WideTable: @unchecked Sendable {
   private lazy var syncing: LogFlush = LogFlush { [weak self] in try self?.syncWithoutLock() }
   /// The number of jobs and functions that read the log. No file is dropped meanwhile.
   private var readerCount = 0
+  /// Later records get at least this time, because a `ChangeFollower` has read all earlier ones.
+  private var earliestTime: Int64 = 0
   /// The stream table for subscriptions, from the first subscription on. Its lock guards `lines`, and is taken before
   /// `lock`.
   private var feed: (table: Table, lines: ChangeLines)?
@@ -190,7 +192,7 @@ final class WideTable: @unchecked Sendable {
       if try shard.isFull(fileBytes: fileBytes) { try startFile(of: shard, at: site) }
       try complete(&record, shard, options)
       try options.check(record, schema)
-      try shard.append(&record.bytes, earliest: max(record.now, changelog.startTime))
+      try shard.append(&record.bytes, earliest: max(record.now, changelog.startTime, earliestTime))
       WrittenRows.wide.add(1)
       unsynced.insert(index)
       return (syncing, changelog.hours > 0)
@@ -344,6 +346,21 @@ final class WideTable: @unchecked Sendable {
       readerCount += 1
       return (changelog, files)
     }
+  }
+
+  /// As `beginReading`, for a reader that resumes by time: all later records are after those of these files, in any
+  /// partition. The records are on the disk.
+  func beginFollowing() throws -> (settings: ChangelogSettings, shards: [ShardFiles]) {
+    let log = try lock.withLock {
+      let log = try beginReading()
+      earliestTime = log.shards.reduce(0) { max($0, $1.lastTime) } + 1
+      return log
+    }
+    do { try syncWithoutLock() } catch {
+      endReading()
+      throw error
+    }
+    return log
   }
 
   func endReading() { lock.withLock { readerCount -= 1 } }

@@ -28,7 +28,7 @@ extension StreamCatalog {
       guard try hub.unsubscribe(topic) else {
         throw KernelError.value("The subscription to \(table)/\(action) doesn't exist.")
       }
-      if try call.bool(3, default: true) { _ = try hub.removeOffset(of: topic) }
+      if try call.bool(3, default: true) { try hub.releaseOffset(of: topic) }
       return .missing
     },
     Builtin("stopPublishTable(host, port, tableName, [actionName], [removeOffset=true])") { call in

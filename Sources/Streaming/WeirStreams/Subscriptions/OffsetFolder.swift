@@ -146,8 +146,9 @@ final class OffsetFolder: @unchecked Sendable {
   /// Takes the file that a checkpoint names, and gives it the checkpoint's offset unless it was changed or removed.
   func complete(_ offset: CheckpointRecord.Offset) throws {
     let file: String = try adopt(offset.topic)
-    guard offset.stored != offset.handled, try onDisk({ try disk.exists(file) }),
-      try TopicOffset.stored(in: file, on: disk) ?? -1 == offset.stored
+    guard try onDisk({ try disk.exists(file) }),
+      try TopicOffset.isLeftToSnapshots(file, on: disk)
+        || offset.stored != offset.handled && TopicOffset.stored(in: file, on: disk) ?? -1 == offset.stored
     else { return }
     try TopicOffset(at: file, on: disk, syncs: true).store(offset.handled)
   }

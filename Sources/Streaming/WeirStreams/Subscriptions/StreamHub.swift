@@ -43,6 +43,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// The failures of handlers that no script has read, by the number of the subscription, which may have ended.
   /// Lanes and checkpoints have the negated number of their `PipelineNode`.
   var unreadFailures: [Int: ScriptError] = [:]
+  /// Whether the process ends after a signal.
+  var isStopping = false
   /// The failures that the last call of `finish` has returned.
   var finalFailures: [ScriptError] = []
   /// The feeds of dropped tables, for subscriptions that were being made during the drop.
@@ -149,7 +151,9 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       for worker in limits.isPooling ? workers : [subscription.worker] where !subscription.hasReader {
         try start(worker)
       }
-      let first = request.offset == MessageBlock.stored ? subscription.progress.next : request.offset
+      let first =
+        resumingOffset(ofFollower: request, store)
+        ?? (request.offset == MessageBlock.stored ? subscription.progress.next : request.offset)
       let start = try request.remote?.open(from: first) ?? first
       let end: Int = request.remote?.storedEnd ?? request.table.endOffset
       let hasStoredRows: Bool = start != MessageBlock.latest && max(start, 0) < end
@@ -160,6 +164,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
         firstOffset = try begin(subscription, at: start, $0, replacing: former)
       }
       try store?.begin(at: firstOffset)
+      try storeStart(firstOffset, ofFollower: request, subscription.progress)
       request.remote?.begin { [self, weak subscription] error in
         if let subscription { endSource(of: subscription, with: error) }
       }

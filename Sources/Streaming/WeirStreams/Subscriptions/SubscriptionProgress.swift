@@ -182,6 +182,18 @@ final class SubscriptionProgress: @unchecked Sendable {
     }
   }
 
+  /// Stores and syncs the offset before the first row, unless a batch has stored a later one.
+  func storeStart(_ first: Int) throws {
+    try monitor.withLock {
+      guard let file = store as? TopicOffset, file.offset ?? .min < first - 1 else { return }
+      try file.store(first - 1)
+      try file.sync()
+    }
+  }
+
+  /// Removes the stored offset of a subscription that has ended, except for the engines that resume their snapshots.
+  func leaveToSnapshots() throws { try monitor.withLock { try store?.store(TopicOffset.leftToSnapshots) } }
+
   func didCommit(_ offset: Int) throws {
     guard hasFile else { return storedOffset.store(offset, ordering: .relaxed) }
     try monitor.withLock {

@@ -47,13 +47,23 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
     if syncs { try onDisk { try disk.makeDurableDirectories(directory) } }
     unsyncedDisk = syncs ? nil : disk
     let latest = try TopicOffset.read(path, disk)
-    (offset, writeCount, self.syncs) = (latest?.offset, latest?.writeCount ?? 0, syncs)
+    (offset, writeCount, self.syncs) = (TopicOffset.shown(latest?.offset), latest?.writeCount ?? 0, syncs)
   }
 
   static let fileEnding = ".offset"
 
   /// Nil for a file that has never been written.
-  static func stored(in path: String, on disk: any Disk) throws -> Int? { try read(path, disk)?.offset }
+  static func stored(in path: String, on disk: any Disk) throws -> Int? { shown(try read(path, disk)?.offset) }
+
+  /// Stands for a removed offset whose rows the snapshots of engines have counted. An engine that resumes such a
+  /// snapshot brings the offset back.
+  static let leftToSnapshots = -2
+
+  static func isLeftToSnapshots(_ path: String, on disk: any Disk) throws -> Bool {
+    try read(path, disk)?.offset == leftToSnapshots
+  }
+
+  private static func shown(_ offset: Int?) -> Int? { offset == leftToSnapshots ? nil : offset }
 
   func sync() throws {
     guard !syncs else { return }
@@ -101,6 +111,6 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
       try file.write(encoder.bytes, at: Int(writeCount % 2) * TopicOffset.sectorBytes)
       if syncs { try file.sync() }
     }
-    self.offset = offset
+    self.offset = TopicOffset.shown(offset)
   }
 }

@@ -55,6 +55,7 @@ extension SeriesSite {
     removeDroppedSegments()
     segments.makeReserve()
     findNextExpiry()
+    MirrorBoard.expectSources(of: streams, at: self)
     guard let journal, !journal.isWritable || journal.hasEarlierFormat || hasFlushed || hasNewRules else { return }
     do { try complete(try beginFlush(.routine)) } catch {
       // The old file has everything and can be read. A write that needs a new one tries again, and reports the error.

@@ -1,4 +1,3 @@
-import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirSyntax
@@ -8,17 +7,20 @@ import WeirTables
 ///
 /// A stream rereads its source after late rows and restarts, so the rows have to be stored. They go, by a
 /// subscription, into a time-series table with the source's name: the time, the key `_row` that keeps rows of one time
-/// apart, and the other columns.
+/// apart, and the other columns. The subscription to a persisted table stores its offset. For a wide table, `_row` is
+/// the number of the line in the change log, so the mirror itself tells where to go on.
 struct StreamMirror {
   private let site: SeriesSite
   private let session: SessionContext
-  /// The source's name for `subscribeTable`, and its columns.
-  private let publishedName: String
+  private let link: MirrorLink
+  /// The stream table that the subscription reads, and its columns.
+  private let table: Table
   private let shape: TableSnapshot
-  private let isWide: Bool
-  private let database: String
-  private let name: String
-  private let isNew: Bool
+  private var publishedName: String { link.source }
+  private var isWide: Bool { link.isWide }
+  private var database: String { link.path.database }
+  private var name: String { link.path.name }
+  let isNew: Bool
   private let fillsHistory: Bool
 
   static let keyName = SeriesSource.mirrorKeyName
@@ -30,8 +32,19 @@ struct StreamMirror {
     guard let source, !create.isExplained,
       let database = source.qualifiers.last?.seriesText ?? session.timeSeriesDatabase
     else { return nil }
-    (self.site, self.session, self.database, name) = (site, session, database, source.last.seriesText)
-    (publishedName, isWide) = (source.parts.map(\.text).joined(separator: "."), source.parts.count > 1)
+    let fillsHistory: Bool =
+      create.options.contains { if case .fillHistory(let flag) = $0.kind { flag.wholeNumber == 1 } else { false } }
+      || create.event?.options.contains { $0.name.text.lowercased().hasPrefix("fill_history") } == true
+    let published: String = source.parts.map(\.text).joined(separator: ".")
+    let link = MirrorLink(
+      path: SeriesPath(database, source.last.seriesText), source: published, isWide: source.parts.count > 1)
+    try self.init(link, fillsHistory: fillsHistory, site, session)
+  }
+
+  /// Nil if there is no such source, or if the table is no mirror.
+  init?(_ link: MirrorLink, fillsHistory: Bool = false, _ site: SeriesSite, _ session: SessionContext) throws {
+    (self.site, self.session, self.link, self.fillsHistory) = (site, session, link, fillsHistory)
+    let (database, name, publishedName) = (link.path.database, link.path.name, link.source)
     isNew = !site.hasTable(name, in: database)
     if !isNew {
       // Any error of this table is for the statement itself to report.
@@ -39,13 +52,11 @@ struct StreamMirror {
       guard names?.dropFirst().first == Self.keyName else { return nil }
     }
     let table =
-      isWide ? try session.catalog.wideFeed?(publishedName, session) : session.shared.value(publishedName)?.table
+      link.isWide ? try session.catalog.wideFeed?(publishedName, session) : session.shared.value(publishedName)?.table
     guard let table, table.kind.isStream else { return nil }
     try table.require(.read)
+    self.table = table
     shape = try table.columnShape()
-    fillsHistory =
-      create.options.contains { if case .fillHistory(let flag) = $0.kind { flag.wholeNumber == 1 } else { false } }
-      || create.event?.options.contains { $0.name.text.lowercased().hasPrefix("fill_history") } == true
   }
 
   /// The tables whose rows a mirror has, which its readers need the right to read. Empty for any other table.
@@ -77,20 +88,28 @@ struct StreamMirror {
       let columns = layout.declarations(key: Self.keyName).joined(separator: ", ")
       try run("create table `\(database)`.`\(name)` (\(columns)) comment \(Scalar.text(publishedName).literal)")
     }
+    let board: MirrorBoard = MirrorBoard.of(site)
+    // A mirror that has streams gets its missed rows first, because they are older than the new stream.
+    try board.settle()
     let result: Cell
     do { result = try create() } catch {
       if isNew { try run(isNewDatabase ? "drop database `\(database)`" : "drop table `\(database)`.`\(name)`") }
       throw error
     }
-    try subscribe(layout)
+    if !board.isFed(link) { try subscribe(resumes: false) }
     return result
   }
 
-  private func run(_ text: String) throws {
+  private func statement(_ text: String) throws -> Statement {
     let source = SourceText(name: "", text: "use d\n" + text)
     guard !(database + name + shape.names.joined()).contains("`"),
       let statement = parseUnit(source, options: ParserOptions(.withoutSession)).unit.statements.dropFirst().first
     else { throw KernelError.value("the names of `\(publishedName)` do not fit a time-series table") }
+    return statement
+  }
+
+  private func run(_ text: String) throws {
+    let statement: Statement = try statement(text)
     do { _ = try site.run(statement, [:], in: session) } catch let error as ScriptError {
       // The location is one in `text`, which the user has never seen.
       throw KernelError(
@@ -98,26 +117,47 @@ struct StreamMirror {
     }
   }
 
-  private func subscribe(_ layout: MirrorLayout) throws {
-    let writers = session.site.services.service { MirrorWriters() }
-    guard let function = session.catalog.function("subscribeTable"), !writers.isFed("\(database).\(name)") else {
-      return
-    }
+  /// - Parameter resumes: whether the mirror gets the rows that it has missed, or only new ones.
+  func subscribe(resumes: Bool) throws {
+    let changes: (any NumberedChanges)? = isWide ? try session.catalog.wideChanges?(publishedName, session) : nil
+    let layout: MirrorLayout = try MirrorLayout(shape, isWide: isWide, of: publishedName)
     let writer = MirrorWriter(
-      try SeriesWriter(Self.path(database, name), in: session), layout, shape: shape, clock: session.host.clock)
-    let arguments = ArgumentSlab(count: 5)
-    arguments[0] = .missing
-    arguments[1] = .string(publishedName)
-    arguments[2] = .string("streams_of_" + database)
-    arguments[3] = .long(isNew && fillsHistory && !isWide ? 0 : -1)
-    arguments[4] = Cell(object: writer, kind: .resource)
-    _ = try session.callFromOutside(function, arguments.cells, count: arguments.count)
-    writers.add(writer, as: "\(database).\(name)")
+      try SeriesWriter(Self.path(database, name), in: session), layout, shape: shape, changes: changes,
+      lastKey: try changes.map { try (resumes ? lastLine() : nil) ?? $0.lastNumber() }
+        ?? Int(session.host.clock.wallNanoseconds()))
+    let isDurable: Bool = MirrorLink.isDurable(table)
+    let hasOldRows: Bool = !isWide && (resumes || isNew && fillsHistory)
+    let offset: Int = !hasOldRows ? -1 : resumes && isDurable ? -2 : -3
+    let handler: EmbeddedValue = EmbeddedValue(Cell(object: writer, kind: .resource))
+    var arguments: [String: EmbeddedValue] = ["offset": .init(.long(offset)), "handler": handler]
+    arguments["persistOffset"] = .init(.bool(isDurable))
+    // The rows of that feed only wake the handler, which reads the change log.
+    if isWide { arguments["batchSize"] = .init(.int(1)) }
+    try link.call("subscribeTable", arguments, in: session)
+    MirrorBoard.of(site).note(writer, of: link, reading: table)
+    if isWide, resumes { try writer.catchUp() }
+  }
+
+  /// The number of the last line that the mirror of a wide table has; nil for one that only release 0.9.0 has written.
+  private func lastLine() throws -> Int? {
+    let text: String = "select max(`\(Self.keyName)`) from `\(database)`.`\(name)`"
+    guard case .expression(let expression) = try statement(text).kind, case .select(let query) = expression.kind else {
+      preconditionFailure("the text is a query")
+    }
+    let keys: Vector? = try site.select(query, [:], maySpill: false, in: session).table?.snapshot.columns.first
+    guard let keys, keys.count > 0, !keys.isNull(at: 0) else {
+      let created: Int64? = try site.withLock(on: .databases([database])) {
+        site.database(database)?.table(name)?.created
+      }
+      return created.map { LineNumber.first(atMicrosecond: $0 / 1000) - 1 }
+    }
+    let last: Int = Int(keys.cell(at: 0).rawInteger)
+    return last >= LineNumber.least ? last : nil
   }
 }
 
 /// The columns of a mirror, in terms of those of its source.
-private struct MirrorLayout: Sendable {
+struct MirrorLayout: Sendable {
   let timeColumn: Int
   /// A value of a wide table has any type, so it is stored as a string, and also as a number if it is one.
   let isWide: Bool
@@ -151,76 +191,4 @@ private struct MirrorLayout: Sendable {
     let time = columns.remove(at: timeColumn)
     return [time, "`\(key)` bigint primary key"] + columns + (isWide ? ["`\(Self.numberName)` double"] : [])
   }
-}
-
-/// The handler of a mirror's subscription.
-private final class MirrorWriter: HeapObject, RowTarget, Sendable {
-  private let writer: SeriesWriter
-  private let layout: MirrorLayout
-  private let shape: TableSnapshot
-  private let clock: any Clock
-  /// It starts at the time in nanoseconds, so that the keys of a later process differ.
-  private let nextKey: Atomic<Int>
-
-  init(_ writer: SeriesWriter, _ layout: MirrorLayout, shape: TableSnapshot, clock: any Clock) {
-    (self.writer, self.layout, self.shape, self.clock) = (writer, layout, shape, clock)
-    nextKey = Atomic(Int(clock.wallNanoseconds()))
-  }
-
-  var kind: TableKind { .regular }
-  func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
-  func columnShape() -> TableSnapshot { shape }
-
-  func append(_ given: [Vector]) throws -> Int {
-    var columns = Array(given.prefix(shape.columns.count))
-    var times = columns.remove(at: layout.timeColumn)
-    let (first, keys) = (
-      nextKey.add(times.count, ordering: .relaxed).oldValue, try FixedVector(.long, count: times.count)
-    )
-    for row in 0..<times.count { keys.pointer(Int.self)[row] = first + row }
-    if layout.isWide {
-      // A deletion of all versions has no version, and gets the time of now.
-      let (versions, values) = (times, columns[columns.count - 2])
-      let (texts, numbers) = (try Vector.empty(.string), try Vector.empty(.double))
-      times = try Vector.empty(.long)
-      for row in 0..<versions.count {
-        let value = values.cell(at: row)
-        try times.append(versions.isNull(at: row) ? .long(clock.wallNanoseconds() / 1_000_000) : versions.cell(at: row))
-        try texts.append(.string(value.isNull ? "" : value.textValue ?? value.text))
-        let isNumber = value.elementType.isFloating || value.elementType.category == .integral
-        try numbers.append(isNumber ? value.copy() : .void)
-      }
-      columns[columns.count - 2] = texts
-      columns.append(numbers)
-    }
-    return try store([times, keys] + columns)
-  }
-
-  /// Stores all rows that fit, and then throws the error of the first that does not, such as one without a time.
-  private func store(_ columns: [Vector]) throws -> Int {
-    let count = columns[0].count
-    do { return try writer.append(columns) } catch let error as KernelError
-      where count > 1 && [.value, .range, .type].contains(error.kind)
-    {
-      // A row that is written twice replaces itself, so it does not matter how far the first attempt came.
-      let halves = [0..<count / 2, count / 2..<count].map { rows in
-        Result { try store(columns.map { $0.slice(rows.lowerBound, rows.count) }) }
-      }
-      return try halves.reduce(0) { $0 + (try $1.get()) }
-    }
-  }
-}
-
-/// The handlers of a site's mirrors, by the names of their tables. A handler ends with its subscription.
-private final class MirrorWriters: SiteService {
-  private struct Entry { weak var writer: MirrorWriter? }
-  private let entries = Mutex<[String: Entry]>([:])
-
-  func isFed(_ table: String) -> Bool { entries.withLock { $0[table]?.writer != nil } }
-  func add(_ writer: MirrorWriter, as table: String) { entries.withLock { $0[table] = Entry(writer: writer) } }
-
-  func checkRemoval(of name: String) {}
-  func settle() {}
-  func finish(isWanted: Bool) -> [ScriptError] { [] }
-  func close() -> [ScriptError] { [] }
 }

@@ -1,7 +1,7 @@
 import WeirTables
 
 /// The full name of a table, super table or view.
-struct SeriesPath: CustomStringConvertible {
+struct SeriesPath: CustomStringConvertible, Equatable {
   let database: String
   let name: String
 
