@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import socket
 import threading
 
@@ -96,6 +97,16 @@ def test_messages_that_a_stuck_handler_loses_are_reported(broker, tmp_path):
         do {{ sleep(5) }} while (mqtt::getSubscriberStat().queuedPackets[0] < 7)"""
     errors = weir(tmp_path, script, *allowing(tmp_path, broker.port, more="closeWaitSeconds=0.1")).stderr
     assert errors.count("weir: ") == 1 and "drops 7 messages, because its handler makes no progress" in errors
+
+
+def test_a_kill_loses_no_message_of_a_kept_session(session, server, broker):
+    subscribe = f'mqtt::subscribe({broker.start().place}, "t", {PARSER}, held, config={KEPT})'
+    session.run(subscribe)
+    broker.send("7")
+    eventually(lambda: stat(session, "receivedPackets") == 1)
+    server.stop(signal.SIGKILL)
+    script = f"{TABLE}s = {subscribe.replace('held', 't')}\nfor (i in 0:2000) if (size(t) == 0) sleep(5)\nsize(t)"
+    assert printed(broker.folder, script) == ["1"]
 
 
 def test_a_kept_session_leaves_its_backlog_at_the_broker(session, broker):

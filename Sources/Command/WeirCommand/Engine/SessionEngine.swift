@@ -108,6 +108,9 @@ final class SessionEngine: Engine, @unchecked Sendable {
   /// Makes `finish` warn of the stream engines that have not done their work.
   func willEndScript() { EngineBoard.willEndScript(in: client) }
 
+  /// The site of the client, whichever node is chosen.
+  var site: Site { client.site }
+
   func finish(isWanted: Bool) -> [ScriptFailure] {
     if isWanted { client.cancellation.reset() }
     // Jobs may use any node, so all of them end before the first service does.

@@ -1,6 +1,7 @@
 import Synchronization
 import WeirCommandIO
 import WeirHost
+import WeirStreams
 
 extension CommandLineTool {
   /// Runs a script as one unit, for people.
@@ -23,7 +24,7 @@ extension CommandLineTool {
     let outcome = run(unit, on: engine, into: ConsoleOutput(streams.output, view: view, notify: streams.report))
     report(outcome)
     if settings.stays, outcome.exitCode == .success, !interrupts.isEnding { stay(engine) }
-    if !settings.stays { (engine as? SessionEngine)?.willEndScript() }
+    if !settings.stays, !interrupts.isEnding { (engine as? SessionEngine)?.willEndScript() }
     return finish(engine, after: outcome.exitCode)
   }
 
@@ -50,7 +51,7 @@ extension CommandLineTool {
       tool: self, engine: engine, editor: PlainLineEditor(streams.input), history: History(disk: host.disk, path: nil))
     let status = prompt.runEntries(of: unit, isScript: true)
     if settings.stays, status == .success, !prompt.state.hasQuit, !interrupts.isEnding { stay(engine) }
-    if !settings.stays { (engine as? SessionEngine)?.willEndScript() }
+    if !settings.stays, !interrupts.isEnding { (engine as? SessionEngine)?.willEndScript() }
     return finish(engine, after: status)
   }
 
@@ -77,17 +78,28 @@ extension CommandLineTool {
     _ engine: any Engine, after code: ExitCode, report: ((ScriptFailure) -> Void)? = nil
   ) -> ExitCode {
     let pressed = PressCounter()
-    let failures = interrupts.whileCalling({
+    // Its thread would slow down a short run, which has no queues.
+    let stop: OrderlyStop? = (engine as? SessionEngine).flatMap { engine in
+      guard !engine.site.host.isSimulated, interrupts.isEnding || StreamHub.existing(at: engine.site) != nil else {
+        return nil
+      }
+      return OrderlyStop(of: engine) { [streams] in streams.report($0) }
+    }
+    let failures = interrupts.whileCalling({ [interrupts] in
       if pressed.isPressedAgain() { SystemProcess.endAtOnce(ExitCode.interrupted.rawValue) }
-      engine.interrupt()
+      if stop == nil || !interrupts.isEnding { engine.interrupt() }
     }) {
-      engine.finish(isWanted: code == .success)
+      guard let stop else { return engine.finish(isWanted: code == .success) }
+      return stop.watching(from: { [interrupts] in interrupts.isEnding }, status: .interrupted) {
+        engine.finish(isWanted: code == .success || interrupts.isEnding)
+      }
     }
     let report = report ?? { streams.report($0) }
     for failure in failures.prefix(CommandLineTool.jobFailuresMax) { report(failure) }
     if failures.count > CommandLineTool.jobFailuresMax {
       streams.report("weir: \(failures.count - CommandLineTool.jobFailuresMax) more jobs failed")
     }
+    if interrupts.isEnding, stop?.exitCode(.success) == .inputOutput { return .inputOutput }
     guard code == .success else { return code }
     // A job that was stopped has not done its work.
     return pressed.isPressed ? .interrupted : failures.isEmpty ? .success : .scriptError

@@ -5,7 +5,6 @@ import WeirHost
 import WeirRuntime
 import WeirSeries
 import WeirServer
-import WeirStreams
 import WeirTables
 
 extension Subcommand {
@@ -79,11 +78,6 @@ private struct ServeRequest {
 }
 
 extension CommandLineTool {
-  /// The time that subscriptions get for their queued rows when the server ends.
-  private static let drainMilliseconds = 1500
-  /// The process ends after this time, whatever still runs.
-  private static let endingMilliseconds = 4500
-
   func serve(_ arguments: SubcommandArguments) throws(UsageError) -> ExitCode {
     let request = try ServeRequest(arguments, settings)
     var tool = self
@@ -166,6 +160,8 @@ extension CommandLineTool {
       var status = openSearch(at: engine.session.site, starting: options.searchFolder)
       if status == .success, let unit { status = runFirst(unit, on: engine) }
       if status == .success, !isEnding.isRaised {
+        // The last statement may have shared the source of a stream. A signal ends the wait, and the server.
+        try? engine.session.asTask { try server.site.services.settle() }
         server.resumeScheduledJobs()
         status = open(server, native: native, rest: rest, tablestore: tablestore)
       }
@@ -235,33 +231,17 @@ extension CommandLineTool {
   }
 
   /// Cancels requests and jobs, lets subscriptions take their queued rows, and closes the home.
-  private func close(_ server: WorkspaceServer, _ engine: any Engine, _ status: ExitCode) -> ExitCode {
-    let hasEnded = EndRequest()
-    defer {
-      streams.errors.flush()
-      hasEnded.raise()
+  private func close(_ server: WorkspaceServer, _ engine: SessionEngine, _ status: ExitCode) -> ExitCode {
+    defer { streams.errors.flush() }
+    let stop = OrderlyStop(of: engine) { [streams] in streams.report($0) }
+    let failures: [ScriptFailure] = stop.watching(from: { true }, status: status) {
+      server.stop()
+      server.site.jobs.cancelAll()
+      _ = engine.takeJobFailures()
+      return engine.finish(isWanted: status == .success)
     }
-    func after(_ milliseconds: Int, _ action: @escaping @Sendable () -> Void) {
-      do {
-        _ = try host.threads.start(name: "weir ending", stackBytes: 256 << 10) { [host] in
-          host.clock.sleep(nanoseconds: Int64(milliseconds) * 1_000_000)
-          if !hasEnded.isRaised { action() }
-        }
-      } catch { streams.report("weir: \(error)") }
-    }
-    let finalStatus: @Sendable () -> ExitCode = {
-      status == .success && StreamHub.hasUnwrittenRows(at: server.site) ? .inputOutput : status
-    }
-    after(Self.endingMilliseconds) { [streams] in
-      streams.report("weir: some work did not stop in time")
-      SystemProcess.endAtOnce(finalStatus().rawValue)
-    }
-    server.stop()
-    server.site.jobs.cancelAll()
-    after(Self.drainMilliseconds) { engine.interrupt() }
-    _ = engine.takeJobFailures()
-    for failure in engine.finish(isWanted: status == .success).prefix(20) { streams.report(failure) }
-    return finalStatus()
+    for failure in failures.prefix(20) { streams.report(failure) }
+    return status == .success ? stop.exitCode(status) : status
   }
 }
 

@@ -35,6 +35,9 @@ package enum InterruptSignal {
     interrupts.deliver()
   }
 
+  /// Begins the time again that a process has after a request to end, because it is still storing rows.
+  package static func extendGrace() { if interrupts.isEnding { alarm(graceSeconds) } }
+
   /// Makes the calling thread the one that signals from outside come to.
   static func comeToThisThread() {
     var none = sigset_t()

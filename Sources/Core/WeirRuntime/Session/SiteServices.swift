@@ -32,6 +32,14 @@ package protocol SiteService: AnyObject, Sendable {
   /// - Parameter isWanted: the rows that were received are delivered first, however many there are.
   func stopSources(isWanted: Bool)
 
+  /// Called when a signal ends the process, perhaps by another thread during `finish`.
+  func willStop()
+
+  /// Called again and again during such an end, by another thread. From the first call on, rows that the next process
+  /// will replay stay in their sources.
+  /// - Returns: for each queue whose rows would be lost now, a number that falls while it makes progress.
+  func limitToOwedRows() -> [ObjectIdentifier: Int]
+
   /// Called at the end of a workspace, before `finish`: delivers queued rows for as long as that makes progress.
   /// - Parameter patienceMilliseconds: the longest time without progress.
   /// - Returns: a notice for each queue whose rows are lost.
@@ -57,6 +65,8 @@ extension SiteService {
   package func didEndFeed(_ feed: Table, because reason: String) {}
   package func writeQueuedRows() throws {}
   package func stopSources(isWanted: Bool) {}
+  package func willStop() {}
+  package func limitToOwedRows() -> [ObjectIdentifier: Int] { [:] }
   package func drain(patienceMilliseconds: Int) -> [String] { [] }
   package func close() -> [ScriptError] { [] }
   package func release(_ check: LeakCheck) {}
@@ -94,13 +104,20 @@ package struct SiteServices: ~Copyable, Sendable {
     for service in all { service.didEndFeed(feed, because: reason) }
   }
 
+  package func willStop() { for service in all { service.willStop() } }
+  package func stopSources(isWanted: Bool) { for service in all { service.stopSources(isWanted: isWanted) } }
+
+  package func limitToOwedRows() -> [ObjectIdentifier: Int] {
+    all.reduce([:]) { $0.merging($1.limitToOwedRows(), uniquingKeysWith: max) }
+  }
+
   func drain(patienceMilliseconds: Int) -> [String] {
-    for service in all { service.stopSources(isWanted: true) }
+    stopSources(isWanted: true)
     return all.flatMap { $0.drain(patienceMilliseconds: patienceMilliseconds) }
   }
 
   package func finish(isWanted: Bool) -> [ScriptError] {
-    for service in all { service.stopSources(isWanted: isWanted) }
+    stopSources(isWanted: isWanted)
     let services = all
     return services.flatMap { $0.finish(isWanted: isWanted) } + services.flatMap { $0.close() }
   }

@@ -56,6 +56,14 @@ final class ClusterBoard: SiteService {
     }
   }
 
+  private var sitesOfNodes: [Site] { clusters.withLock { $0 }.flatMap(\.nodes).compactMap { $0.life?.site } }
+
+  func willStop() { for site in sitesOfNodes { site.services.willStop() } }
+
+  func limitToOwedRows() -> [ObjectIdentifier: Int] {
+    sitesOfNodes.reduce([:]) { $0.merging($1.services.limitToOwedRows(), uniquingKeysWith: max) }
+  }
+
   func finish(isWanted: Bool) -> [ScriptError] {
     if isWanted { for cluster in clusters.withLock({ $0 }) { cluster.deliverQueuedRows() } }
     closeAll()

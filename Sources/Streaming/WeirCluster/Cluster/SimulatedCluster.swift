@@ -136,13 +136,14 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
 
   /// Stops the jobs of the nodes, and lets their handlers get the queued rows while all nodes are still there.
   func deliverQueuedRows() {
-    guard service == nil else { return }
     host.threads.asTask {
       let sites = nodes.filter(\.isReachable).compactMap { $0.life?.site }
       for site in sites { site.jobs.cancelAll() }
+      for site in sites where service != nil { site.services.stopSources(isWanted: true) }
       let hubs = sites.compactMap { site in StreamHub.existing(at: site).map { (hub: $0, settings: site.settings) } }
       let notices = StreamHub.drain(hubs.map { ($0.hub, $0.settings.configuration.closeWaitMilliseconds) })
-      for (node, notices) in zip(hubs, notices) {
+      // A served node reports its lost rows when it ends.
+      for (node, notices) in zip(hubs, notices) where service == nil {
         for notice in notices { node.settings.notify("weir: \(notice)") }
       }
     }

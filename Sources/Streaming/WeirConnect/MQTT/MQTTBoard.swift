@@ -16,6 +16,7 @@ package final class MQTTBoard: SiteService {
     var ending: [MQTTSubscription] = []
     var publishers: [PublisherReference] = []
     var lastNumber = 0
+    var isStopping = false
   }
 
   private let state = Mutex(State())
@@ -97,19 +98,26 @@ package final class MQTTBoard: SiteService {
   package func settle() {}
   package func finish(isWanted: Bool) -> [ScriptError] { [] }
 
+  package func willStop() { state.withLock { $0.isStopping = true } }
+
   package func stopSources(isWanted: Bool) {
     let (running, ending) = state.withLock { state in
-      defer {
-        state.subscriptions = []
-        state.ending = []
-      }
+      defer { state.ending += exchange(&state.subscriptions, with: []) }
       return (state.subscriptions, state.ending)
     }
+    defer { _ = state.withLock { exchange(&$0.ending, with: []) } }
     for subscription in running { subscription.beginEnding(.disconnect) }
     let deadline = Deadline(milliseconds: Self.endingMilliseconds)
     for subscription in running + ending {
       if isWanted { subscription.drain() } else { subscription.drain(until: deadline) }
+      if state.withLock({ $0.isStopping }) { subscription.noteLoss() }
     }
+  }
+
+  package func limitToOwedRows() -> [ObjectIdentifier: Int] {
+    let busy: [MQTTSubscription] = state.withLock { $0.subscriptions + $0.ending }.filter { $0.queue.count > 0 }
+    // The input of a queue ends, so each completed message is progress.
+    return Dictionary(busy.map { (ObjectIdentifier($0), Int.max - $0.queue.completedCount) }, uniquingKeysWith: max)
   }
 
   /// Handlers of stream tables may publish until all services have finished.

@@ -174,7 +174,10 @@ final class MQTTLink {
     return socket
   }
 
-  /// Reads packets without blocking. The library acknowledges each message as it reads it.
+  /// From now on only `flush` writes packets, so that it decides when the messages that were read are acknowledged.
+  func holdPackets() throws { try library.check(library.setThreaded(handle, true)) }
+
+  /// Reads packets without blocking. The library sends an acknowledgement for each message that it reads.
   /// - Parameter bytesMax: the size of `messages` at which it stops.
   /// - Returns: true when the socket had no further packet; false when a limit was reached first.
   func read(packetsMax: Int = .max, bytesMax: Int = .max) throws -> Bool {

@@ -4,7 +4,8 @@ import WeirTables
 
 /// The network side of a subscription: it subscribes, reads messages into the queue, and unsubscribes.
 ///
-/// While the queue is full it does not read, so the broker holds back further messages.
+/// While the queue is full it does not read, so the broker holds back further messages. In a persistent session it
+/// reads in turns with the handler, and acknowledges the messages of a turn when their rows are on the disk.
 /// - Source: MQTT 3.1.1.
 final class MQTTReader: @unchecked Sendable {
   // Unchecked: only the network thread of the client uses the variables.
@@ -44,7 +45,7 @@ final class MQTTReader: @unchecked Sendable {
   }
 
   /// Whether the broker keeps the messages that this client has not read, also while it is disconnected.
-  private var isDurable: Bool { options.keepsSession && qos > 0 }
+  var isDurable: Bool { options.keepsSession && qos > 0 }
 
   /// A filter other than the topic. To unsubscribe from it changes nothing, and the broker must answer (3.10.4).
   private var unusedFilter: String { topic == "weir/unused" ? "weir/unused/2" : "weir/unused" }
@@ -64,6 +65,7 @@ final class MQTTReader: @unchecked Sendable {
   func serve(_ link: MQTTLink, of client: MQTTClient) throws {
     defer { enqueueMessages(of: link) }
     catchUp()
+    if isDurable { try link.holdPackets() }
     if !link.hasSession, isSubscribed {
       isSubscribed = false
       if isDurable { log.notifyOnce(.lostSession, "has lost its session at the broker, and the messages kept in it") }
@@ -71,6 +73,7 @@ final class MQTTReader: @unchecked Sendable {
     // Each SUBSCRIBE makes the broker send its retained messages again (3.8.4).
     if !isSubscribed {
       try link.subscribe(to: topic, qos: qos)
+      try link.flush()
       // The answer may wait behind the stored messages of a session; `step` checks it whenever it comes.
       try step(link, of: client, patience: MQTTLink.answerMilliseconds) { isSubscribed || isBehind }
     }
@@ -99,7 +102,7 @@ final class MQTTReader: @unchecked Sendable {
       return link.unsubscribedCount >= number
     }
     if ending == .disconnect, options.keepsSession {
-      if !isDurable { _ = try unsubscribe(from: unusedFilter) }
+      if isDurable { try acknowledgeRest(link, of: client) } else { _ = try unsubscribe(from: unusedFilter) }
       return
     }
     var isRemoved = false
@@ -112,6 +115,24 @@ final class MQTTReader: @unchecked Sendable {
       count = queue.addedCount
     }
   }
+
+  private func acknowledgeRest(_ link: MQTTLink, of client: MQTTClient) throws {
+    while !client.status.isClosed, try !acknowledge(link) {}
+  }
+
+  /// Sends the held packets if the handler has finished the messages so far.
+  private func acknowledge(_ link: MQTTLink) throws -> Bool {
+    guard queue.awaitIdle(milliseconds: MQTTLink.stepMilliseconds) else {
+      isBehind = true
+      try keepAliveWhileBehind(link)
+      return false
+    }
+    try link.flush()
+    nextHeartbeat = heartbeat
+    return true
+  }
+
+  private var heartbeat: Deadline { Deadline(milliseconds: options.keepAliveSeconds * 1000 / 2) }
 
   /// Reads until an answer has come, or the client is closed.
   /// - Parameter patience: the milliseconds for which the broker may be silent. The handler's time does not count.
@@ -127,13 +148,14 @@ final class MQTTReader: @unchecked Sendable {
 
   /// Waits briefly for room and for packets, moves them into the queue, and keeps the connection alive.
   private func step(_ link: MQTTLink) throws {
+    guard try !isDurable || acknowledge(link) else { return }
     let room = queue.awaitRoom(milliseconds: MQTTLink.stepMilliseconds)
     let socket = try link.socket()
     if !isBehind { socket.wait() }
     isBehind = try !link.read(packetsMax: room.count, bytesMax: room.bytes)
     let count = link.messages.count
     enqueueMessages(of: link)
-    try link.flush()
+    if !isDurable { try link.flush() }
     if let grant = link.grant {
       guard grant < 0x80 else { throw MQTTRefusal(description: "the broker refuses the topic") }
       isSubscribed = true
@@ -165,7 +187,9 @@ final class MQTTReader: @unchecked Sendable {
     }
     guard nextHeartbeat.isOver else { return }
     _ = try link.unsubscribe(from: unusedFilter)
-    nextHeartbeat = Deadline(milliseconds: options.keepAliveSeconds * 1000 / 2)
+    // Held acknowledgements go with it, because packets keep their order.
+    try link.flush()
+    nextHeartbeat = heartbeat
   }
 
   private func enqueueMessages(of link: MQTTLink) {

@@ -108,6 +108,12 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
     abort(because: "the run was stopped or has failed")
   }
 
+  /// Makes the exit status tell of messages that were dropped at the end, unless the broker sends them again.
+  func noteLoss() {
+    guard queue.wasDiscarded, log.counts.ending == nil, !reader.isDurable else { return }
+    RetryScheduler.of(handler.session.site).hasLostRows.store(true, ordering: .relaxed)
+  }
+
   private func disconnect() {
     client.close()
     client.awaitEnd(until: Deadline(milliseconds: Self.stopMilliseconds))
@@ -115,7 +121,8 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
 
   private func abort(because reason: String) {
     disconnect()
-    log.reportUnhandled(queue.discard(), because: reason)
+    let count: Int = queue.discard()
+    if !reader.isDurable { log.reportUnhandled(count, because: reason) }
     handler.session.cancellation.request()
     _ = queue.awaitEnd(until: Deadline(milliseconds: Self.stopMilliseconds))
   }
@@ -127,6 +134,17 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
     while queue.take(into: &batch, until: Deadline(milliseconds: MQTTLink.stepMilliseconds)) {
       guard hasTarget(), batch.count > 0 else { continue }
       if !handleTogether(batch) { handleEach(batch) }
+      if reader.isDurable { syncRows() }
+    }
+  }
+
+  /// The next `take` lets the messages be acknowledged, so their rows have to be on the disk by then.
+  private func syncRows() {
+    let session: SessionContext = handler.session
+    guard (try? session.rowOrigin.writes.flush(syncs: true, on: session.host)) == nil else { return }
+    // The table reports its failure, and keeps the rows.
+    while !queue.wasDiscarded, (try? session.site.services.writeQueuedRows()) == nil {
+      session.host.clock.sleep(nanoseconds: Int64(Self.stopMilliseconds) * 1_000_000)
     }
   }
 

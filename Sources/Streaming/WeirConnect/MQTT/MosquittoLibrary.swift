@@ -35,6 +35,7 @@ final class MosquittoLibrary: Sendable {
   let destroy: @convention(c) (Handle) -> Void
   let setAccount: @convention(c) (Handle, Text, Text) -> Int32
   let setOption: @convention(c) (Handle, Int32, Int32) -> Int32
+  let setThreaded: @convention(c) (Handle, Bool) -> Int32
   let setTLS: @convention(c) (Handle, Text, Text, Text, Text, KeyCallback) -> Int32
   let connect: @convention(c) (Handle, Text, Int32, Int32) -> Int32
   let disconnect, socket, keepAlive: @convention(c) (Handle) -> Int32
@@ -60,6 +61,7 @@ final class MosquittoLibrary: Sendable {
     destroy = try load("destroy")
     setAccount = try load("username_pw_set")
     setOption = try load("int_option")
+    setThreaded = try load("threaded_set")
     setTLS = try load("tls_set")
     connect = try load("connect")
     disconnect = try load("disconnect")

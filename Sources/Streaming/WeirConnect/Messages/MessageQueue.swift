@@ -24,6 +24,8 @@ final class MessageQueue: @unchecked Sendable {
   private var waiting = MessageBatch()
   /// The size of the batch that the handler has.
   private var takenBytes = 0
+  /// Whether the handler has a batch, and has not come for the next one.
+  private var isTaken = false
   private var added = 0
   private var completed = 0
   private var limit: Int
@@ -41,6 +43,7 @@ final class MessageQueue: @unchecked Sendable {
   /// The number of messages that are not completed.
   var count: Int { monitor.withLock { added - completed } }
   var addedCount: Int { monitor.withLock { added } }
+  var completedCount: Int { monitor.withLock { completed } }
   var wasDiscarded: Bool { monitor.withLock { isDiscarded } }
   /// Whether the handler has taken and completed the last message.
   var hasEnded: Bool { monitor.withLock { isFinished } }
@@ -56,6 +59,17 @@ final class MessageQueue: @unchecked Sendable {
     monitor.withLock {
       if room.count <= 0 || room.bytes <= 0 { monitor.wait(milliseconds: milliseconds) }
       return room
+    }
+  }
+
+  /// Waits briefly until the handler has finished with all messages, and has come for more.
+  /// - Returns: false if it has not, or if messages were discarded.
+  func awaitIdle(milliseconds: Int) -> Bool {
+    let deadline: Deadline = Deadline(milliseconds: milliseconds)
+    return monitor.withLock {
+      var isIdle: Bool { added == completed && !isTaken && !isDiscarded }
+      while !isIdle, !deadline.isOver { monitor.wait(until: deadline) }
+      return isIdle
     }
   }
 
@@ -99,7 +113,7 @@ final class MessageQueue: @unchecked Sendable {
   func take(into batch: inout MessageBatch, atLeast count: Int = 1, until deadline: Deadline) -> Bool {
     batch.removeAll()
     return monitor.withLock {
-      if room.bytes <= 0 { monitor.wakeAll() }
+      if exchange(&isTaken, with: false) && added == completed || room.bytes <= 0 { monitor.wakeAll() }
       takenBytes = 0
       while waiting.count < (isFlushing || room.count <= 0 || room.bytes <= 0 ? 1 : count), !isClosed, !deadline.isOver
       {
@@ -107,6 +121,7 @@ final class MessageQueue: @unchecked Sendable {
       }
       swap(&waiting, &batch)
       takenBytes = batch.byteCount
+      isTaken = batch.count > 0
       guard batch.count == 0, isClosed else { return true }
       isFinished = true
       monitor.wakeAll()

@@ -37,6 +37,7 @@ final class HandlerRunner: @unchecked Sendable {
   /// Whether the handler only appends to a table or a stream engine.
   private let onlyAppends: Atomic<Bool> = Atomic(false)
   private let isFiltering: Atomic<Bool> = Atomic(false)
+  private let hasDatabaseTarget: Atomic<Bool> = Atomic(false)
   private var hasReportedLostTable = false
   /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
   private let feedsScripts: Bool
@@ -61,6 +62,9 @@ final class HandlerRunner: @unchecked Sendable {
 
   /// Whether `unsubscribeTable` waits for the running call however long it takes.
   var isAwaitedToEnd: Bool { onlyAppends.load(ordering: .relaxed) && !isFiltering.load(ordering: .relaxed) }
+
+  /// Whether the handler is known to append its rows to a partitioned table, and to do nothing else.
+  var appendsToDatabase: Bool { hasDatabaseTarget.load(ordering: .relaxed) }
 
   var mayRunScript: Bool { isScript.load(ordering: .relaxed) }
   var hasFilter: Bool { filter != nil }
@@ -150,6 +154,7 @@ final class HandlerRunner: @unchecked Sendable {
 
   private func resolveTarget(_ columns: [Vector]) {
     resolvedColumnCount = columns.count
+    hasDatabaseTarget.store(appendedTarget?.cell.segmentedTable != nil, ordering: .relaxed)
     guard Shortcut.singleRows.isOn, !feedsScripts else { return }
     if case .target(let value) = handler { return target = AppendTarget(value.cell, side: nil, for: columns) }
     target = builtinCall.flatMap { AppendTarget(of: $0, for: columns, options) }

@@ -13,6 +13,8 @@ struct RowHistory: Sendable {
     (self.files, self.offsets) = (files, offsets)
   }
 
+  var rowCount: Int { offsets.count }
+
   /// - Throws: `.value` when the rows have been dropped meanwhile, `.io`.
   func nextRows() throws -> MessageBlock {
     guard let rows = try files.rows(from: offsets.lowerBound, rowsWanted: RowHistory.rowsWanted) else {

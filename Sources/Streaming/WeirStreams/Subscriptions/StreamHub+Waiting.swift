@@ -89,6 +89,7 @@ extension StreamHub {
 
   package func finish(isWanted: Bool) -> [ScriptError] {
     defer {
+      reportOwedRows()
       unsubscribeAll()
       let lanes: [DispatchLane] = monitor.withLock { self.lanes }
       close(lanes)

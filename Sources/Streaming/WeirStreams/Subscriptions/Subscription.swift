@@ -76,6 +76,11 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// Whether the rows of its table outlive this site. Such a table ends one pipeline and begins the next.
   let hasDurableSource: Bool
 
+  /// Whether the next process delivers the rows that this one has not handled.
+  let isReplayed: Bool
+  /// Whether it leaves its rows to the next process.
+  var isParked = false
+
   /// Rows that come before all others; nil when there are none left.
   private var history: RowHistory?
   /// Rows that wait for the end of the history.
@@ -138,6 +143,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     (table, options, remote) = (request.table, request.options, request.remote)
     (self.runner, self.worker, self.hub, self.progress) = (runner, worker, hub, progress)
     (pipelineNode, self.hasDurableSource) = (PipelineNode(hub), hasDurableSource)
+    isReplayed = hasDurableSource && (request.offset == MessageBlock.stored || pipelineNode.owner != nil)
     queueRowsMax = request.options.readerRowsMax ?? hub.limits.queueRowsMax
     (lastCall, number) = (hub.now, hub.nextArrival())
     pipelineNode.addresses += [.table(ObjectIdentifier(table)), .tableName(tableName)]
@@ -182,6 +188,14 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
 
   /// Counts the rows that wait, and those of the running call.
   func unhandledRowCount() -> Int { queueDepth() + (isBusy ? stepRowCount : 0) }
+
+  /// Counts the rows that would be lost if the process ended now.
+  func owedRowCount() -> Int {
+    isReplayed || hasReader || pipelineNode.owner != nil ? 0 : unhandledRowCount() + (history?.rowCount ?? 0)
+  }
+
+  /// Whether the handler gets all waiting rows at once. At a stop, a commit for each small batch would take too long.
+  private var joinsBatches: Bool { options.batchRows > 0 || hub.isStopping && runner.appendsToDatabase }
 
   /// Lets the task of a scope add rows to its last ones without the monitor. Only where the worker has been woken for
   /// these: then it finds the others, too.
@@ -315,7 +329,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     let isTime = now - lastCall >= options.throttleNanoseconds
     if isDue(isLate: isFlushing || isTime) {
       lastCall = now
-      if options.batchRows == 0, !hasReader { return .message(ready.takeFirst()) }
+      if !joinsBatches, !hasReader { return .message(ready.takeFirst()) }
       return .handle(ready.take(dueCount).map { $0.block(of: table) })
     }
     if let history { return .load(history) }
@@ -344,7 +358,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// How many blocks the handler gets together: one, or with `batchSize` all.
   /// - Precondition: there is a block.
   private var dueCount: Int {
-    guard options.batchRows > 0 else { return 1 }
+    guard joinsBatches else { return 1 }
     let waiting = ready.waiting
     // Those behind have another column that the table has got since.
     return (waiting.firstIndex { !$0.hasColumns(of: waiting[waiting.startIndex]) } ?? waiting.endIndex)

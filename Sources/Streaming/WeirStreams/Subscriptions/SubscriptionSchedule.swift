@@ -51,9 +51,10 @@ final class SubscriptionSchedule {
 
   /// Moves a subscription to where it belongs. Called after each change of its queues.
   func update(_ subscription: Subscription) {
-    let isHeld = subscription.pipelineNode.isHeld && subscription.isActive
+    let isWanted = subscription.isActive && !subscription.isParked
+    let isHeld = subscription.pipelineNode.isHeld && isWanted
     if isHeld || !held.isEmpty { held[subscription.number] = isHeld ? subscription : nil }
-    guard subscription.isActive, !subscription.isBusy, !subscription.hasReader, !isHeld else {
+    guard isWanted, !subscription.isBusy, !subscription.hasReader, !isHeld else {
       return move(subscription, to: nil)
     }
     let worker = isPooled(subscription) ? pool : subscription.worker.number
