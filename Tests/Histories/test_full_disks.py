@@ -13,7 +13,7 @@ from process import BINARY
 
 needs_disk = pytest.mark.skipif(not can_mount(), reason="this machine makes no user namespaces")
 
-OPEN_TICKS = "enableTableShareAndPersistence(streamTable(1:0, `id`v, [INT, LONG]), `ticks)"
+OPEN_TICKS = "enableTableShareAndPersistence(streamTable(1:0, `id`v, [INT, LONG]), `ticks, asynWrite=true)"
 ROWS = "table(1..2000 as id, rand(100000000000, 2000) as v)"
 DAYS = """rows = table(til(%d) %% 4 as day, rand(1.0, %d) as v, 0 as w)
 db = database("dfs://d", VALUE, til(4))
@@ -48,6 +48,17 @@ def test_queued_rows_are_written_when_space_returns(server: SmallServer) -> None
     assert len(server.lines("are not written")) == 1, server.story()
     server.start()
     assert server.column(f"{OPEN_TICKS}; size(ticks)") == [2000]
+
+
+def test_rows_that_the_disk_refuses_are_not_acknowledged(server: SmallServer) -> None:
+    server.run(OPEN_TICKS.replace(", asynWrite=true", ""))
+    server.fill()
+    assert not server.attempt(f"ticks.append!({ROWS})")
+    assert "the outcome is unknown" in server.story()
+    assert server.column("size(ticks)") == [2000]
+    server.free()
+    server.await_catching_up()
+    assert server.stop() == 0, server.story()
 
 
 def test_a_stop_fails_only_if_it_loses_rows(server: SmallServer) -> None:

@@ -16,7 +16,7 @@ OPERATIONS = {"feed": 8, "queue": 3, "fill": 4, "free": 1, "checkpoint": 1, "kil
 FEATURES = {"sink": 2, "replicate": 3, "drop": 2}
 STEP_COUNT = 14
 DAY_COUNT = STEP_COUNT + 1
-OPEN_QUEUE = "enableTableShareAndPersistence(streamTable(1:0, `id`noise, [LONG, LONG]), `queued)"
+OPEN_QUEUE = "enableTableShareAndPersistence(streamTable(1:0, `id`noise, [LONG, LONG]), `queued, asynWrite=true)"
 # The results are larger than their rows, so that a nearly full disk takes the rows and refuses the results.
 GRAPHS = """def notify(rows) {
   if (size(rows) == 0) return

@@ -58,7 +58,7 @@ def series(options: str, wait: float = 0) -> Workload:
         queries,
         SERIES_WRITE,
         "select * from later.t",
-        is_lazy=options != SYNCED,
+        is_lazy=options not in (SYNCED, ""),
         config="timeSeriesJournalSize=12000",
         weight=1.5,
     )

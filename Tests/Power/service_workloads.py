@@ -27,7 +27,6 @@ def wide() -> Workload:
         ],
         write='createWideTable("shop", "later", "id", LONG); 0',
         written='size(loadWideTable("shop", "later"))',
-        is_lazy=True,
     )
 
 
@@ -67,7 +66,6 @@ def datax() -> Workload:
         queries=['exec id from loadWideTable("shop", "w")', exported + "sum(distinct(r))", ends + "max(e)"],
         write=export_all,
         written=ends + "max(e)",
-        is_lazy=True,
         is_one_history=False,
     )
 
@@ -96,7 +94,6 @@ def search() -> Workload:
         write=f'createSearchTable("later", {model}, `id); 0',
         written='existsSearchTable("later")',
         start='x = hape("start havenask")',
-        is_lazy=True,
     )
 
 

@@ -150,7 +150,7 @@ def stream(options: str) -> Workload:
         "select * from later",
         start=start,
         config="streamLogFileSize=8192",
-        is_lazy="flushMode=1" not in options,
+        is_lazy="flushMode=0" in options or "asynWrite=true" in options,
     )
 
 

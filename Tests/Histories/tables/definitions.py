@@ -135,7 +135,9 @@ def opening(variable: str, table: Table, is_new: bool = False) -> str:
     key = f"{names(table.named(table.key))}, " if table.key else ""
     if table.is_stream:
         made = f"{'keyedStreamTable' if key else 'streamTable'}({key}{shape(table.columns)})"
-        return f"enableTableShareAndPersistence({made}, `{variable}, asynWrite={str(table.kind != 'stream').lower()})"
+        # Without the option, an answer waits for the rows as well.
+        option = ", asynWrite=true" if table.kind != "stream" else ", asynWrite=false" if table.identity % 2 else ""
+        return f"enableTableShareAndPersistence({made}, `{variable}{option})"
     if table.kind == "mvcc":
         call = f"mvccTable({shape(table.columns)}, " if is_new else "loadMvccTable("
         return f'{variable} = {call}"mvcc", `{variable})'
