@@ -1,4 +1,3 @@
-import CKernels
 import Synchronization
 import WeirRuntime
 import WeirTables
@@ -108,15 +107,16 @@ final class PartExtremes: Sendable {
     }
     let values: Vector = try read()
     defer { withExtendedLifetime(values) {} }
-    var ends: Ends = (.null, .null)
+    let ends: Ends
     if values.storage == .int32 {
-      var (low, high): (Int32, Int32) = (0, 0)
-      weir_extremes_i32(values.pointer(Int32.self), values.count, &low, &high)
-      ends = (low == .null ? .null : Int64(low), high == .null ? .null : Int64(high))
+      let all = UnsafeBufferPointer(start: values.pointer(Int32.self), count: values.count)
+      let widened: (Int32?) -> Int64 = { $0.flatMap { $0 == .null ? nil : Int64($0) } ?? .null }
+      ends = (widened(all.min()), widened(all.max()))
     } else {
-      weir_extremes_i64(values.pointer(Int64.self), values.count, &ends.least, &ends.greatest)
+      let all = UnsafeBufferPointer(start: values.pointer(Int64.self), count: values.count)
+      ends = (all.min() ?? .null, all.max() ?? .null)
     }
-    known.withLock { [ends] known in
+    known.withLock { known in
       if offsets.lowerBound == first { known[column] = known[column]?.filter { $0.key >= first } }
       known[column, default: [:]][offsets.lowerBound] = (offsets.upperBound, ends)
     }
