@@ -47,7 +47,7 @@ extension SeriesSite {
         stream.unwrittenFrom = ignoresUntreated ? .max : max(first, stream.unwrittenFrom)
         if readsExpired, first > 0 { try stream.noteOutdatedTicks() }
         try commit(stream.openTicksEffects + stream.outdatedOutput())
-        try feedTable(to: stream, from: readsExpired ? 0 : first)
+        try feedTable(to: stream, from: readsExpired ? 0 : first, rewrites: !ignoresUntreated)
         if hasExpired {
           stream.target.report("rows expired while the stream was held: windows older than `keep` were not written")
           network.note(stream)
@@ -60,7 +60,8 @@ extension SeriesSite {
     throw KernelError.value("the stream `\(stream.name)` is held again: \(reason)")
   }
 
-  private func feedTable(to stream: SeriesStream, from first: Int64) throws {
+  /// - Parameter rewrites: whether the open windows are written again. Their results may be due without a missed row.
+  private func feedTable(to stream: SeriesStream, from first: Int64, rewrites: Bool) throws {
     let (now, boundary, last) = (now, stream.unwrittenFrom, stream.source.lastTime ?? -1)
     let (watch, firstBytes) = (StreamWatch(obeysStatement: true), stream.target.store.headBytes)
     stream.beginRebuilding(from: first, now: now)
@@ -83,7 +84,7 @@ extension SeriesSite {
       try forEachBatch(first, min(boundary - 1, last)) { _, rows in
         try lock.released { try watch.run(for: stream.target) { try stream.takeWritten(rows, now: now) } }
       }
-      if boundary != .max { stream.rewriteWindows(reaching: boundary) }
+      if rewrites { stream.rewriteWindows(reaching: boundary) }
       try forEachBatch(boundary, last) { first, rows in
         stream.unwrittenFrom = first
         try lock.released { try watch.run(for: stream.target) { try stream.takeUnwritten(rows, now: now) } }
