@@ -53,7 +53,9 @@ import WeirHost
       e = createReactiveStateEngine(`e, <cutShort(v)>, results, results, `k)
       """)
     #expect(#expect(throws: WeirError.self) { try session.evaluate(statement) }?.kind == "interrupted")
-    #expect(try session.evaluate("size(seen) + size(results)")?.integer == 0)
+    #expect(try session.evaluate("size(seen)")?.integer == 0)
+    // The batch of an engine ends first, so nothing in it is cut short.
+    #expect(try session.evaluate("size(results)")?.integer == (statement == "e.append!(row)" ? 1 : 0))
   }
 
   /// A request reaches the newest engines first, so the others delay it for `e`.

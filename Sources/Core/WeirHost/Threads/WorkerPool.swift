@@ -49,6 +49,8 @@ final class WorkerPool: @unchecked Sendable {
       loops.removeAll { $0 === loop }
       while loop.helpers > 0 { monitor.wait() }
       loop.body = nil
+      // A helper may have cut its work short, which the task has to notice.
+      if loop.hasStoppedHelper { TaskContext.current.pointee.stopGrace = .until(Deadline(milliseconds: 0)) }
     }
   }
 
@@ -68,6 +70,7 @@ final class WorkerPool: @unchecked Sendable {
       TaskContext.current.pointee.inheritedLocals = []
       monitor.withLock {
         loops.removeAll { $0 === loop }
+        if case .until(let end) = TaskContext.current.pointee.stopGrace, end.isOver { loop.hasStoppedHelper = true }
         loop.helpers -= 1
         if loop.helpers == 0 { monitor.wakeAll() }
       }
@@ -109,7 +112,7 @@ final class WorkerPool: @unchecked Sendable {
 
 /// A parallel loop: its body and the next index to run.
 private final class ParallelLoop: @unchecked Sendable {
-  // `@unchecked`: `helpers` and `body` change under the pool's monitor, the rest never or atomically.
+  // `@unchecked`: the variables change under the pool's monitor, the rest never or atomically.
   let count: Int
   /// That of the task that started the loop.
   let stopFlag = StopFlag.ofThisTask
@@ -117,6 +120,8 @@ private final class ParallelLoop: @unchecked Sendable {
   let inheritedLocals = TaskContext.current.pointee.inheritedLocals
   let leader = TaskContext.current
   var helpers = 0
+  /// Whether the grace of a helper has ended; see `StopFlag.deferring`.
+  var hasStoppedHelper = false
   /// Nil when the loop is over; a helper may hold the object a little longer.
   var body: ((Int) -> Void)?
   private let next = Atomic(0)
