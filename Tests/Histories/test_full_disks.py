@@ -108,7 +108,7 @@ def test_only_a_graph_that_waits_for_space_starts_by_itself(server: SmallServer)
     for name in ["whole", "waiting", "stopped"]:
         script = SUMS % (name, f"{name}In", f"{name}Out")
         # The next start of a graph has to write its record if its checkpoints begin then.
-        later = f"g.submit(); setOrcaCheckpointConfig(`{name}, "
+        later = f"g.submit({{'enable': false}}); setOrcaCheckpointConfig(`{name}, "
         server.run(script if name == "whole" else script.replace("g.submit(", later))
         server.run(f"appendOrcaStreamTable(`{name}In, table(1 2 as v))")
     assert server.stop() == 0

@@ -67,7 +67,7 @@ import WeirHost
     let whole = try results(of: pipeline) { try $0.run($1) }
     try #require(absent != whole)
     var stopCount = 0
-    for check in stride(from: 1, to: .max, by: Scale.faultStride) {
+    for check in sequence(first: 1, next: { $0 + ($0 < 4 ? 1 : Scale.faultStride) }) {
       var (isReached, failure): (Bool, String?) = (false, nil)
       let found = try results(of: pipeline) { life, append in
         isReached = life.stopping(atCheck: check) { failure = life.failure(of: append) }

@@ -138,6 +138,11 @@ final class Player {
     session.modules.directories = [FilePath.join(FilePath.parent(of: path), "modules")]
   }
 
+  deinit {
+    // A queue that creates a file would keep the home from being removed. A script may have broken its disk.
+    if !host.isSimulated { try? session.site.services.writeQueuedRows() }
+  }
+
   /// Runs one unit and answers its output as the comment lines of a golden script. On a thread of its own, with the
   /// stack that the command has.
   func play(_ code: String) -> [String] {

@@ -77,8 +77,8 @@ REFUSED = [
 ]
 # These need a restart, a cluster, a server, a million rows or an editor, and have their tests there.
 ELSEWHERE = "partial-checkpoint repeated-results local-engine fewer-columns join-backlog"
-ELSEWHERE += " graph-cycle changed-state"
-ELSEWHERE += " unrepeatable-step result-order result-loss edited-state source-gap"
+ELSEWHERE += " graph-cycle"
+ELSEWHERE += " result-order result-loss source-gap"
 ELSEWHERE += " lost-zone row-count renamed-columns"
 ELSEWHERE += " short-window waiting-rows idle-engine"
 ELSEWHERE += " lost-rows temporary-table"

@@ -83,7 +83,8 @@ def test_the_stored_sample_resumes_with_its_marks(server):
     session.run('startStreamGraph("sums"); flushStreaming()')
     session.run('resendOrcaFailedRows("sums", select * from orca_table.failed where row like "%-2%")')
     assert session.run("getPersistenceMeta(orca_table.counts).totalSize") == 2501
-    assert counts(session)[-1] == [-2, 2500]
+    # The entry after the checkpoint is not owed, because its row has come again.
+    assert counts(session)[-1] == [-2, 2]
     assert list(session.run("exec row from orca_table.failed")) == ['{"id":-1}', '{"id":-2}']
     assert session.run("exec last(n) from orca_table.narrow") == 2500
 
@@ -116,7 +117,7 @@ def test_the_entries_of_format_9_are_not_owed_and_can_be_selected_once(server):
     assert owed(session) == {}
     for _ in range(2):
         session.run(RESEND)
-    assert counts(session)[-2:] == [[-1, 2500], [-2, 2501]]
+    assert counts(session)[-2:] == [[-2, 2], [-1, 2501]]
 
 
 def test_an_entry_with_the_time_of_day_is_replaced_by_its_replay(server):
@@ -180,7 +181,7 @@ def test_a_kill_while_sending_doubles_no_key_that_has_left_the_cache(server):
     eventually(lambda: session.run(size) == 3000)
     session, _ = start(server, tables % ("false", "false"))
     session.run('appendOrcaStreamTable("ticks", table(3001..6000 as id)); flushStreaming(); takeOrcaCheckpoint("sums")')
-    assert owed(session) == {"taken": 3000}
+    assert owed(session) == {}
     assert session.run(size) == 6000
 
 
@@ -224,8 +225,9 @@ def test_a_row_that_fails_only_in_the_replay_doubles_no_key(server):
     session, _ = start(server, UP)
     session.run(f"{FUNCTIONS}{SUBMIT}; feed([-1])")
     session, _ = start(server, DOWN)
-    session.run("""appendOrcaStreamTable("ticks", table(1..3000 as id)); flushStreaming()
-    takeOrcaCheckpoint("sums")""")
-    session, _ = start(server, UP)
-    assert owed(session) == {"taken": 1}
+    assert session.run("getStreamGraphMeta().status[0]") == "failed"
+    session.run("update service set isDown = false")
+    eventually(lambda: session.run("getStreamGraphMeta().status[0]") == "running")
+    session.run('appendOrcaStreamTable("ticks", table(1..3000 as id)); flushStreaming()')
+    assert owed(session) == {}
     assert session.run("getPersistenceMeta(orca_table.counts).totalSize") == 3001

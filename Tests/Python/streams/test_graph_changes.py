@@ -173,7 +173,7 @@ def test_a_keyed_table_of_unfinished_windows_is_refused(tmp_path: Path, script: 
     assert done.returncode == 1 and "would keep only the first, unfinished result" in done.stderr
 
 
-def test_an_engine_by_hand_resumes_with_a_warning_about_other_arguments(tmp_path: Path) -> None:
+def test_an_engine_by_hand_refuses_other_arguments(tmp_path: Path) -> None:
     script = """share table(1:0, `time`v, [SECOND, LONG]) as bars
     e = createDailyTimeSeriesEngine(`e, 60, 60, <sum(v)>, bars, bars, `time, sessionEnd=11:30:00, %s,
       snapshotDir=".", snapshotIntervalInMsgCount=1)
@@ -182,8 +182,9 @@ def test_an_engine_by_hand_resumes_with_a_warning_about_other_arguments(tmp_path
     assert run(tmp_path, script % "sessionBegin=09:30:00") == ("[1]", "")
     same = 'sessionBegin=[09:30:00], closed="left", mergeSessionEnd=false, acceptedDelay=5, fill="null"'
     assert run(tmp_path, script % same) == ("[2]", "")
-    count, messages = run(tmp_path, script % same.replace("09:30", "09:00"), "--warnings-as-errors")
-    assert count == "[3]" and "another `sessionBegin`" in messages and "[changed-state]" in messages
+    done = attempt(tmp_path, script % same.replace("09:30", "09:00"))
+    assert done.returncode == 1 and "another `sessionBegin`" in done.stderr
+    assert run(tmp_path, script % same) == ("[3]", "")
 
 
 def test_the_error_for_the_time_column_of_the_vendor_names_the_own(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""A stream graph says where a replay may differ, checks the results of its functions, and can accept a gap."""
+"""A stream graph tells its semantics, checks the results of its functions, and can accept a gap."""
 
 import subprocess
 from pathlib import Path
@@ -32,31 +32,29 @@ SOURCE = 'g.source("ticks", `time`sym`v, [TIMESTAMP, SYMBOL, LONG])'
 STATE = ".reactiveStateEngine(<[time, cumsum(v) as v]>, `sym)"
 WINDOW = ".timeSeriesEngine(10, 10, <sum(v) as v>, `time, keyColumn=`sym)"
 JOINED = ".map(rows -> select time, sym, v * lot as v from ej(lots, rows, `sym))"
-UNREPEATABLE = [
-    (".timeSeriesEngine(10, 10, <sum(v) as v>, useSystemTime=true)", "timeSeriesEngine, uses the system clock"),
-    (".crossSectionalEngine(<sum(v) as v>, `sym)", "crossSectionalEngine, uses the system clock"),
-    (".map(rows -> select stamp() as time, v from rows)", "step 1, map, reads the clock"),
-    (".map(rows -> select * from rows where rand(1.0, size(rows)) < 0.5)", "step 1, map, reads the clock or draws"),
-    (".reactiveStateEngine(<[time, aged(v) as v]>, `sym)", "reactiveStateEngine, reads the clock"),
-    (".lookupJoinEngine(other, <[time, w]>, `sym)", "lookupJoinEngine, depends on the order"),
-    (".snapshotJoinEngine(other, <[time, w]>, `sym)", "snapshotJoinEngine, depends on the order"),
-    (".map(largest)" + STATE, "step 1, map, aggregates its batch before step 2, reactiveStateEngine"),
-    (".map(rows -> select time, sym, deltas(v) as v from rows)" + STATE, "map, aggregates"),
-    (".map(rows -> select top 1 * from rows)" + STATE, "map, aggregates"),
-    (".map(rows -> size(rows) == 0 ? rows : rows[0:1])" + STATE, "map, aggregates"),
-    (".map(added)" + STATE, "map, aggregates"),
-    (".map(rows -> select time, sym, rowNo(v) as v from rows)" + STATE, "map, aggregates"),
-    (".map(rows -> select time, sym, add:A(v) as v from rows)" + STATE, "map, aggregates"),
-    (".map(rows -> select * from rows where not isDuplicated(sym))" + STATE, "map, aggregates"),
-    (".map(rows -> select time, sym, bfill(v) as v from rows)" + STATE, "map, aggregates"),
-    (".map(rows -> select time, sym, at(v, 0) as v from rows)" + STATE, "map, aggregates"),
-    (".map(rows -> select * from rows where v in rows.v + 1)" + STATE, "map, aggregates"),
-    (".map(backwards)" + STATE, "map, reorders"),
-    (JOINED + STATE, "map, reorders its batch before step 2"),
-    ('.udfEngine(sorted).keyedBuffer("between", `time)' + STATE, "udfEngine, reorders its batch before step 3"),
-    (".timerEngine(3600, tick)", "timerEngine, changes a shared variable"),
-]
-REPEATABLE = [
+STEPS = [
+    ".timeSeriesEngine(10, 10, <sum(v) as v>, useSystemTime=true)",
+    ".crossSectionalEngine(<sum(v) as v>, `sym)",
+    ".map(rows -> select stamp() as time, v from rows)",
+    ".map(rows -> select * from rows where rand(1.0, size(rows)) < 0.5)",
+    ".reactiveStateEngine(<[time, aged(v) as v]>, `sym)",
+    ".lookupJoinEngine(other, <[time, w]>, `sym)",
+    ".snapshotJoinEngine(other, <[time, w]>, `sym)",
+    ".map(largest)" + STATE,
+    ".map(rows -> select time, sym, deltas(v) as v from rows)" + STATE,
+    ".map(rows -> select top 1 * from rows)" + STATE,
+    ".map(rows -> size(rows) == 0 ? rows : rows[0:1])" + STATE,
+    ".map(added)" + STATE,
+    ".map(rows -> select time, sym, rowNo(v) as v from rows)" + STATE,
+    ".map(rows -> select time, sym, add:A(v) as v from rows)" + STATE,
+    ".map(rows -> select * from rows where not isDuplicated(sym))" + STATE,
+    ".map(rows -> select time, sym, bfill(v) as v from rows)" + STATE,
+    ".map(rows -> select time, sym, at(v, 0) as v from rows)" + STATE,
+    ".map(rows -> select * from rows where v in rows.v + 1)" + STATE,
+    ".map(backwards)" + STATE,
+    JOINED + STATE,
+    '.udfEngine(sorted).keyedBuffer("between", `time)' + STATE,
+    ".timerEngine(3600, tick)",
     STATE,
     ".map(timed).map(guarded).map(padded).map(logged).map(looped)" + STATE,
     ".map(rows -> select time, sym, max(v, 0) * lot as v from lj(rows, lots, `sym))" + STATE,
@@ -83,25 +81,14 @@ def graph(name: str, steps: str) -> str:
     return f'{start}\nout = {SOURCE}{steps}.keyedSink("{name}", `time)\ng.submit({{"enable": true}})\n'
 
 
-def test_semantics_names_each_step_whose_replay_may_differ(tmp_path: Path) -> None:
-    cases = [*UNREPEATABLE, *((steps, "") for steps in REPEATABLE)]
-    graphs = "".join(graph(f"g{index:02}", steps) for index, (steps, _) in enumerate(cases))
+def test_every_step_is_exactly_once(tmp_path: Path) -> None:
+    graphs = "".join(graph(f"g{index:02}", steps) for index, steps in enumerate(STEPS))
     show = 'print(concat(getStreamGraphMeta().semantics, " "))'
-    expected = ["at-least-once" if reason else "exactly-once" for _, reason in cases]
+    expected = ["exactly-once"] * len(STEPS)
     done = weir(tmp_path, FUNCTIONS + graphs + show, "--warnings-as-errors")
     assert (done.returncode, done.stdout.split()) == (0, expected), done.stderr
-    for index, (steps, reason) in enumerate(cases):
-        lines = [line for line in done.stderr.splitlines() if f"orca_graph.g{index:02} is at-least-once" in line]
-        assert [reason in line for line in lines] == [True] * bool(reason), (steps, done.stderr)
     # A later process tells it without a start.
     assert weir(tmp_path, show).stdout.split() == expected
-
-
-def test_a_new_warning_is_fatal_only_with_all_warnings(tmp_path: Path) -> None:
-    (tmp_path / "weir.cfg").write_text("allWarningsAsErrors=true\n")
-    done = weir(tmp_path, graph("g", UNREPEATABLE[0][0]), "--config", "weir.cfg")
-    assert done.returncode == 1 and "uses the system clock" in done.stderr
-    assert weir(tmp_path, "size(getStreamGraphMeta())").stdout == "0\n"
 
 
 SCALED = "def scaled(rows) { if (size(rows) == 0) return rows; return select id, v * 0.001 as v from rows }\n"
@@ -147,7 +134,7 @@ ENGINE = ".reactiveStateEngine(<[time, shown(total(v)) as v]>, `sym)"
         ("def shown(v) { return v }", "def shown(v) { return v * 100 }", ""),
     ],
 )
-def test_an_edited_function_warns_when_its_state_resumes(
+def test_the_state_of_an_edited_function_is_refused(
     tmp_path: Path, is_graph: bool, old: str, new: str, edit: str
 ) -> None:
     row = "table([timestamp(1)] as time, [`A] as sym, [1l] as v)"
@@ -158,16 +145,16 @@ def test_an_edited_function_warns_when_its_state_resumes(
     script = STATEFUL + (graph("g", ENGINE) + f'appendOrcaStreamTable("ticks", {row})' if is_graph else by_hand)
     assert "warning" not in weir(tmp_path, script).stderr
     done = weir(tmp_path, script.replace(old, new), "--warnings-as-errors")
-    assert done.returncode == 0 and edit in done.stderr and ("edited-state" in done.stderr) == bool(edit), done.stderr
+    assert done.returncode == bool(edit) and edit in done.stderr, done.stderr
 
 
-def test_other_times_of_results_warn_when_a_state_resumes(tmp_path: Path) -> None:
+def test_a_state_with_other_times_of_results_is_refused(tmp_path: Path) -> None:
     feed = 'appendOrcaStreamTable("ticks", table([timestamp(1)] as time, [`A] as sym, [1l] as v))'
     weir(tmp_path, graph("g", WINDOW) + feed)
     same = weir(tmp_path, graph("g", WINDOW[:-1] + ", useWindowStartTime=false, acceptedDelay=5)"))
     assert same.returncode == 0 and "warning" not in same.stderr
     done = weir(tmp_path, graph("g", WINDOW[:-1] + ", useWindowStartTime=true)"))
-    assert done.returncode == 0 and "another `useWindowStartTime`" in done.stderr
+    assert done.returncode == 1 and "another `useWindowStartTime`" in done.stderr
 
 
 def test_a_gap_of_retention_is_refused_accepted_or_reported(tmp_path: Path) -> None:

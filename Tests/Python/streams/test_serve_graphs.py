@@ -48,8 +48,8 @@ def test_a_graph_resumes_after_kills(server):
     session, _ = start(server, "")
     feed(session, 4)
     assert results(session) == [[2, 1], [6, 2], [12, 3], [20, 4]]
-    # Only the row after the checkpoint was read again.
-    assert list(session.run("getStreamingStat().subWorkers.processedMsgCount")) == [2]
+    # The journal has repeated the row after the checkpoint, so the subscription has got only the new one.
+    assert list(session.run("getStreamingStat().subWorkers.processedMsgCount")) == [1]
 
     session.run('stopStreamGraph("sums")')
     feed(session, 5)

@@ -29,6 +29,7 @@ extension StandardCatalog {
     }.reading(.randomNumbers),
     Builtin("setRandomSeed(seed)") { call in
       call.session.random = SeededRandom(seed: UInt64(bitPattern: Int64(try call.int(0))))
+      call.session.hasChosenSeed = true
       return .missing
     },
   ]

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirStorage
 import WeirTables
 
 /// A background job: a call that runs in its own session.
@@ -96,7 +97,8 @@ package final class Job: @unchecked Sendable {
   package func cancel() { cancellation.request() }
 
   fileprivate func run(on board: JobBoard) -> State {
-    inherited.whileAdopted { rowOrigin.acting(isOwn: true) { begin(on: board) } }
+    // A job outlasts the round of the handler that has submitted it.
+    inherited.whileAdopted { WriteRound.acting(in: nil) { rowOrigin.acting(isOwn: true) { begin(on: board) } } }
   }
 
   private func begin(on board: JobBoard) -> State {

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirStorage
 import WeirTables
 
 extension SessionContext {
@@ -6,7 +7,9 @@ extension SessionContext {
   package var localZone: TimeZone { clientZone ?? host.clock.localZone }
 
   /// The local time that `now` and `today` return, in nanoseconds.
-  package var localTime: Int64 { fixedTime ?? host.clock.localNanoseconds(in: clientZone) }
+  package var localTime: Int64 {
+    fixedTime ?? WriteRound.noting(.now, number: host.clock.localNanoseconds(in: clientZone))
+  }
 
   /// The zone in which time-series tables take and show times.
   package var seriesZone: TimeZone { zone.current ?? host.clock.localZone }

@@ -42,6 +42,8 @@ package final class SessionContext: TableReader {
   var runningCase: TestCaseResult?
   /// Seeded from the host; `setRandomSeed` seeds it again.
   package var random: SeededRandom
+  /// Whether the script has called `setRandomSeed`. Otherwise each round of a pipeline seeds the session.
+  package var hasChosenSeed = false
   /// The source texts of all sessions of the process.
   package var sources: SourceLibrary { site.sources }
   /// The name of the first text that ran in this session: the script given to the command.

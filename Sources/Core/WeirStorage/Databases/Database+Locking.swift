@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 // The locking protocol. A statement takes its locks from the top: the directory of backups, names of tables, tables,
@@ -36,8 +37,20 @@ extension Database {
 extension DatabaseTable {
   var resource: LockManager.Resource { .table(ObjectIdentifier(self)) }
 
-  /// Runs a write of rows. The table keeps its columns meanwhile, and other writers go on.
-  func writing(_ body: () throws -> Void) throws {
+  /// Runs a write of rows, unless it repeats one of an earlier run. The table keeps its columns meanwhile, and other
+  /// writers go on.
+  /// - Parameter rows: those of an append.
+  func writing(adding rows: [Vector]? = nil, _ body: () throws -> Void) throws {
+    guard let round = WriteRound.ofTask else { return try holdingColumns(body) }
+    let mark: WriteMark = try round.mark(for: self, adding: rows)
+    guard !round.repeats(mark, in: current.positions) else { return }
+    // A function in an `update` may write to other tables.
+    try WriteRound.acting(in: round.given == nil ? round : nil) {
+      try MarkedWrite.current.withValue(MarkedWrite(table: self, mark: mark)) { try holdingColumns(body) }
+    }
+  }
+
+  private func holdingColumns(_ body: () throws -> Void) throws {
     try database.holding(LockClaims(shared: [resource]), .limited) {
       try requireThere()
       try body()

@@ -45,8 +45,8 @@ extension DatabaseTable: SegmentedTable {
   @discardableResult
   package func append(_ columns: [Vector]) throws -> Int {
     try check(.insert)
-    var count = 0
-    try writing { count = try appendWhileWriting(columns) }
+    var count = columns.first?.count ?? 0
+    try writing(adding: columns) { count = try appendWhileWriting(columns) }
     return count
   }
 

@@ -10,6 +10,7 @@ struct DatabaseTableVersion: Sendable {
   /// The partitions with rows, by path.
   var partitions = PartitionMap()
   var nextFile = 0
+  var positions = WritePositions()
 
   /// A manifest with `weirtbl3` has no extremes, one with `weirtbl2` also names no compact files, and one with
   /// `weirtbl1` also lacks the identities of columns.
@@ -35,6 +36,7 @@ struct DatabaseTableVersion: Sendable {
     encoder.add(UInt64(nextFile))
     definition.encode(into: &encoder)
     partitions.encode(into: &encoder)
+    if !positions.isEmpty { positions.encode(into: &encoder) }
     return encoder.bytes
   }
 
@@ -66,5 +68,6 @@ struct DatabaseTableVersion: Sendable {
       all.append(try DatabasePartition(&decoder, of: table, in: directory, on: disk))
     }
     partitions = PartitionMap(all)
+    if !decoder.isAtEnd { positions = try WritePositions(from: &decoder) }
   }
 }

@@ -401,6 +401,7 @@ struct PartitionWrite {
     if let newDefinition { version.definition = newDefinition }
     if hasNewShape { version.definition.acceptsOlderRows = false }
     for (path, partition) in changed { version.partitions[path] = partition }
+    if let write = MarkedWrite.current.value, write.table === table { version.positions.add(write.mark) }
   }
 }
 

@@ -11,6 +11,8 @@ struct LogReplay {
   private(set) var changeCount = 0
   /// What this table decided, by the files and by the log.
   private(set) var decisions: [UInt64: Int]
+  /// The positions in the records.
+  private(set) var positions = WritePositions()
   /// The last record, where it is a change of several tables of which only the coordinator knows what became of it.
   private(set) var prepared: (record: PreparedRecord, place: FilePlace)?
 
@@ -45,7 +47,10 @@ struct LogReplay {
   mutating func drop() { prepared = nil }
 
   private mutating func apply(_ bytes: UnsafeRawBufferPointer, at place: FilePlace) throws {
-    if let compound = try CompoundRecord(bytes, at: place) {
+    if let positioned = try PositionedRecord.decoded(bytes, at: place) {
+      positions.merge(positioned.positions)
+      try positioned.change.withUnsafeBytes { try apply($0, at: place) }
+    } else if let compound = try CompoundRecord(bytes, at: place) {
       for change in compound.changes { try change.withUnsafeBytes { try applyOne($0, at: place) } }
       changeCount += compound.statementCount
     } else {

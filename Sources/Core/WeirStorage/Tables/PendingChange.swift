@@ -15,6 +15,7 @@ final class PendingChange: DeferredChange {
   /// The places of columns with other values than before.
   private var touched: Set<Int> = []
   private var needsFiles = false
+  private var positions = WritePositions()
 
   /// - Throws: when they are another table's by now.
   private var files: TableFiles { get throws { try store.presentFiles() } }
@@ -26,6 +27,7 @@ final class PendingChange: DeferredChange {
   func add(_ step: TableStep) throws {
     let files = try files
     let (old, next) = (step.old, step.next)
+    if let mark = step.mark { positions.add(mark) }
     guard !step.operation.isInsert else {
       firstAdded = firstAdded ?? old.rowCount
       return
@@ -74,9 +76,9 @@ final class PendingChange: DeferredChange {
     let count = (present.version?.number ?? 0) - (before.version?.number ?? 0)
     guard count > 0, needsFiles || !records.isEmpty else { return .none }
     if !needsFiles, let record = files.record(records, patched: touched, statementCount: count) {
-      return .record(record)
+      return TableFiles.Change.record(record).adding(positions)
     }
-    return .files(files.files(touched: touched, statementCount: count))
+    return TableFiles.Change.files(files.files(touched: touched, statementCount: count)).adding(positions)
   }
 
   /// Drops the records so far: the commit writes the whole table.

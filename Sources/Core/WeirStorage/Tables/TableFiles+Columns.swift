@@ -24,12 +24,14 @@ extension TableFiles {
     let values = table.columns.map { ($0 as? ArrayVector)?.values ?? $0 }
     let symbolColumns = values.indices.filter { values[$0].storage == .symbol }
     let dropsSymbols = symbols.isOversized(forValues: symbolColumns.reduce(0) { $0 + values[$1].count })
+    var next = manifest
+    next.positions = positions.withLock { $0 }
+    next.positions.merge(change.positions)
     var change = change
     if dropsSymbols {
       change = files(touched: Set(change.rewriting + symbolColumns), statementCount: change.statementCount)
     }
     let dictionary = dropsSymbols ? nil : symbols.symbols
-    var next = manifest
     next.version = version + change.statementCount - (change.startsLog ? 0 : changeCount)
     next.decisions = decisions.withLock { $0 }
     var written: [String] = []

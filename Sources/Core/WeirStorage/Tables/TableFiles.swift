@@ -23,7 +23,7 @@ package struct StorageLimits: Sendable {
 /// begins; columns that the log changes are written whole then. What replaces a column, or takes rows away, is written
 /// as column files. The manifest that names them is replaced last: until then the table on disk is the old one.
 final class TableFiles: @unchecked Sendable {
-  // Unchecked: the table's lock guards everything but `decisions`.
+  // Unchecked: the table's lock guards everything but `decisions` and `positions`.
   let place: TablePlace
   /// Keeps other processes away.
   private let lock: any FileLock
@@ -42,6 +42,7 @@ final class TableFiles: @unchecked Sendable {
   var isUncertain = false
   /// Changes of several tables that this one decided. Others ask when they are opened.
   let decisions: Mutex<[UInt64: Int]>
+  let positions: Mutex<WritePositions>
   /// The prepared part of an undecided change.
   var prepared: Prepared?
   /// The in-doubt transaction of this table; nil for none.
@@ -61,6 +62,9 @@ final class TableFiles: @unchecked Sendable {
     patched = replay?.patched ?? []
     changeCount = replay?.changeCount ?? 0
     decisions = Mutex(replay?.decisions ?? manifest.decisions)
+    var all: WritePositions = manifest.positions
+    if let replay { all.merge(replay.positions) }
+    positions = Mutex(all)
   }
 
   /// How many statements have changed the table.
@@ -88,10 +92,11 @@ final class TableFiles: @unchecked Sendable {
 
   /// A record for the log.
   struct LogChange {
-    let bytes: [UInt8]
+    var bytes: [UInt8]
     /// The places of the columns that it changes.
     var patched: Set<Int> = []
     var statementCount = 1
+    var positions = WritePositions()
   }
 
   /// Column files and a manifest.
@@ -101,16 +106,20 @@ final class TableFiles: @unchecked Sendable {
     /// No row stays in the log, so that the other columns get files for the rows that they have there.
     var startsLog: Bool
     var statementCount = 1
+    var positions = WritePositions()
   }
 
   /// Brings a change to the disk. When that fails, the table on disk is the one it was, as far as the disk lets itself
   /// be written.
   /// - Parameter isInsert: rows were added behind the others.
   /// - Throws: `.io`, `.interrupted`; `.unsupported` for columns that cannot be kept on disk.
-  func commit(from old: TableSnapshot, to next: TableSnapshot, isInsert: Bool) throws {
+  func commit(from old: TableSnapshot, to next: TableSnapshot, isInsert: Bool, mark: WriteMark?) throws {
     try leaveDoubt()
-    if isUncertain { return try write(next, FileChange(rewriting: Array(next.columns.indices), startsLog: true)) }
-    try commit(try change(from: old, to: next, isInsert: isInsert), next)
+    let change: Change =
+      isUncertain
+      ? .files(FileChange(rewriting: Array(next.columns.indices), startsLog: true))
+      : try change(from: old, to: next, isInsert: isInsert)
+    try commit(change.adding(WritePositions(mark)), next)
   }
 
   /// - Precondition: `change` was made for the present version of the table.
@@ -128,6 +137,7 @@ final class TableFiles: @unchecked Sendable {
   func adopt(_ record: LogChange) {
     changeCount += record.statementCount
     patched.formUnion(record.patched)
+    positions.withLock { $0.merge(record.positions) }
     guard isCertain else { return }
     LogEndMark(place.endMark, fileNumber: Int64(truncatingIfNeeded: manifest.logNumber), byteCount: log.byteCount)
       .write(on: disk)
@@ -208,6 +218,7 @@ final class TableFiles: @unchecked Sendable {
   /// Goes on with files that the manifest on the disk names, and with the log that they begin.
   func adopt(_ files: WrittenFiles) {
     manifest = files.manifest
+    positions.withLock { $0.merge(files.manifest.positions) }
     guard let newLog = files.log else { return }
     log = newLog
     patched = []

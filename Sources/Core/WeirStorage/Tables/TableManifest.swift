@@ -40,6 +40,8 @@ struct TableManifest: Sendable {
   /// Of each table that had a change in common with this one, which decided it: the last such change, by the version
   /// that this table got by it. Without those of the log.
   var decisions: [UInt64: Int] = [:]
+  /// Those of the log may be later.
+  var positions = WritePositions()
 
   static let kind: FormatMark = "weirtbl1"
 
@@ -60,7 +62,8 @@ extension TableManifest {
     for number in [identity, UInt64(version), nextNumber, logNumber, UInt64(symbolCount)] { encoder.add(number) }
     encoder.add(UInt32(columns.count))
     for column in columns { try TableManifest.encode(column, into: &encoder) }
-    if !decisions.isEmpty { encodeDecisions(into: &encoder) }
+    if !decisions.isEmpty || !positions.isEmpty { encodeDecisions(into: &encoder) }
+    if !positions.isEmpty { positions.encode(into: &encoder) }
     return encoder.bytes
   }
 
@@ -97,6 +100,7 @@ extension TableManifest {
     for _ in 0..<(try decoder.number(UInt32.self)) { columns.append(try TableManifest.column(&decoder)) }
     guard !decoder.isAtEnd else { return }
     for _ in 0..<(try decoder.number(UInt32.self)) { decisions[try decoder.number()] = try decoder.count() }
+    if !decoder.isAtEnd { positions = try WritePositions(from: &decoder) }
   }
 
   private static func column(_ decoder: inout ByteDecoder) throws -> ManifestColumn {

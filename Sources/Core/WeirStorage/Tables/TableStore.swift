@@ -5,7 +5,7 @@ import WeirTables
 /// The files of an MVCC table on disk. Its methods are called by the thread that holds the table's lock.
 ///
 /// A table created with a path but no name gets its files when it gets a name.
-package final class TableStore: ChangeSink, @unchecked Sendable {
+package final class TableStore: ChangeSink, PositionedTable, @unchecked Sendable {
   // Unchecked: the table's lock guards `files`.
   private let directory: String
   private let disk: any Disk
@@ -38,7 +38,21 @@ package final class TableStore: ChangeSink, @unchecked Sendable {
   /// Whether the table has files.
   package var isDurable: Bool { named.load(ordering: .relaxed) }
   package var version: Int { files?.version ?? 0 }
-  package var waiting: AppendQueue? { isDurable ? appends : nil }
+  /// The rows of a pipeline go alone, because they have a mark.
+  package var waiting: AppendQueue? { isDurable && WriteRound.ofTask == nil ? appends : nil }
+
+  package func position(of writer: UInt64) -> WritePosition? {
+    isDurable ? files?.positions.withLock { $0[writer] } : nil
+  }
+
+  package func willChange() throws { if isDurable { try WriteRound.ofTask?.awaitJournal() } }
+
+  package func admit(_ step: inout TableStep) throws -> Bool {
+    guard let round = WriteRound.ofTask, let files else { return true }
+    let mark: WriteMark = try round.mark(for: self, adding: step.addedRows)
+    step.mark = mark
+    return !round.repeats(mark, in: files.positions.withLock { $0 })
+  }
 
   /// Stops all writes: the files were deleted, and a new table has the same name.
   func detach() { isDetached.store(true, ordering: .relaxed) }
@@ -124,7 +138,7 @@ package final class TableStore: ChangeSink, @unchecked Sendable {
       }
     }
     if let part = parts.first, parts.count == 1 {
-      try part.files.commit(from: part.old, to: part.next, isInsert: steps[0].operation.isInsert)
+      try part.files.commit(from: part.old, to: part.next, isInsert: steps[0].operation.isInsert, mark: steps[0].mark)
     } else {
       try StoredBatch(parts).commit()
     }

@@ -6,6 +6,8 @@ package struct TableStep {
   package let next: TableSnapshot
   /// The rows of `old` that are missing in `next`, whose other rows are the same; nil for any other change.
   let removedRows: [Int]?
+  /// Nil unless a pipeline makes the change.
+  package var mark: WriteMark?
 
   init(table: Table, operation: TableOperation, old: TableSnapshot, next: TableSnapshot, removedRows: [Int]? = nil) {
     (self.table, self.operation, self.old, self.next, self.removedRows) = (table, operation, old, next, removedRows)
@@ -13,6 +15,11 @@ package struct TableStep {
 
   /// The row number in `next` of the first row that was added, for a change that adds rows behind the others.
   package var firstAdded: Int { old.firstOffset + old.rowCount - next.firstOffset }
+
+  /// The rows of an insert; nil for any other change.
+  package var addedRows: [Vector]? {
+    operation.isInsert ? next.columns.map { $0.slice(firstAdded, next.rowCount - firstAdded) } : nil
+  }
 }
 
 /// Takes part in each change of a table before it is published: makes it durable, or refuses it.
@@ -27,6 +34,13 @@ package protocol ChangeSink: AnyObject, Sendable {
   var waiting: AppendQueue? { get }
   /// Whether `commit` itself publishes the next snapshot, by `Table.publishAgreed`.
   var publishesChanges: Bool { get }
+
+  /// Called before a writer takes the table's lock.
+  func willChange() throws
+
+  /// Gives a change its mark.
+  /// - Returns: false if the table has that change already. It is then not published.
+  func admit(_ step: inout TableStep) throws -> Bool
 
   /// Takes the changes of one statement: all or none.
   /// - Precondition: the sinks of all these tables have this type.
@@ -45,13 +59,16 @@ package protocol ChangeSink: AnyObject, Sendable {
 extension ChangeSink {
   package var publishesChanges: Bool { false }
   package var rowLog: (any RowLog)? { nil }
+  package func willChange() throws {}
+  package func admit(_ step: inout TableStep) throws -> Bool { true }
 }
 
 /// The sink of a stream table, which needs only the new rows.
 package protocol RowLog: AnyObject {
   /// - Parameter offset: that of the first row that stays in memory.
+  /// - Returns: as `ChangeSink.admit`.
   /// - Throws: to refuse the rows.
-  func commit(_ rows: RowChanges, of table: Table, keeping offset: Int) throws
+  func commit(_ rows: RowChanges, of table: Table, keeping offset: Int) throws -> Bool
 }
 
 /// The pending changes of one table within a transaction. The sink writes them when the transaction ends.

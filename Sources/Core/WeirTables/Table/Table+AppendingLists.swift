@@ -17,7 +17,7 @@ extension Table {
         return nil
       }
       try Interruption.check()
-      try sink?.rowLog?.commit(change, of: self, keeping: offset)
+      guard try sink?.rowLog?.commit(change, of: self, keeping: offset) != false else { return change.addedCount }
       try changeInPlace(announcing: isObserved ? change : nil) { present in
         _ = present.takesRows(of: columns.count)
         for index in longer.indices {

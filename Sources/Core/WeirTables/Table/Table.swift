@@ -487,7 +487,8 @@ package final class Table: HeapObject, Sendable {
     }
     try requireNullsAllowed(from: present, to: next)
     if participants.watchChanges {
-      let step = TableStep(table: self, operation: operation, old: present, next: next, removedRows: removedRows)
+      var step = TableStep(table: self, operation: operation, old: present, next: next, removedRows: removedRows)
+      guard try sink?.admit(&step) != false else { return result }
       if sink == nil { publish(next, try RowChanges(step)) } else { try Table.publish([step]) }
     } else {
       publish(next)
@@ -536,6 +537,7 @@ package final class Table: HeapObject, Sendable {
   }
 
   private func takeForChange() throws {
+    try sink?.willChange()
     if let transaction = TableTransaction.ofThisTask, !isFeed { return try transaction.take(self) }
     try usingLock { try $0.take(waits: waitsForWriters) }
   }

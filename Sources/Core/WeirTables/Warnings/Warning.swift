@@ -61,7 +61,6 @@ package enum Warning: String, CaseIterable, Sendable {
   case nullColumn = "null-column"
   case changedColumns = "changed-columns"
   case skippedFiles = "skipped-files"
-  case unrepeatableStep = "unrepeatable-step"
   case resultOrder = "result-order"
   case resultLoss = "result-loss"
   case editedState = "edited-state"

@@ -26,10 +26,12 @@ enum GroupCommand {
   case versions(VersionCommand)
   /// A write of a request that its client may send again. It takes effect once.
   indirect case once(WriteID, GroupCommand)
+  /// A change by a pipeline, which may come again in a replay. It takes effect once.
+  indirect case marked(WriteMark, GroupCommand)
 
   private enum Kind: UInt8 {
     case createTable = 1, dropTable, append, setFilterColumn, setTimestampColumn, subscribe, unsubscribe, setOffset
-    case versions, once, checkpoint, create
+    case versions, once, checkpoint, create, marked
   }
 
   var name: String {
@@ -45,7 +47,7 @@ enum GroupCommand {
     case .checkpoint: "checkpoint"
     case .create(_, let table): table == nil ? "createEngine" : "createTable"
     case .versions(let command): command.name
-    case .once(_, let command): command.name
+    case .once(_, let command), .marked(_, let command): command.name
     }
   }
 
@@ -64,12 +66,28 @@ enum GroupCommand {
     }
   }
 
+  /// This change of a table, with its mark if the task is in a round.
+  /// - Parameter replica: an object that stands for the table.
+  /// - Returns: nil for a change that must not take place.
+  func marked(
+    for table: Int, at replica: AnyObject, adding rows: @autoclosure () -> [Vector]?
+  ) throws -> GroupCommand? {
+    guard let round = WriteRound.ofTask else { return self }
+    guard !round.isMuted else { return nil }
+    var mark: WriteMark = try round.mark(for: replica, adding: rows())
+    mark.writer = Self.writer(mark.writer, of: table)
+    return .marked(mark, self)
+  }
+
+  /// The number of a writer in the positions of a group.
+  static func writer(_ writer: UInt64, of table: Int) -> UInt64 { writer ^ WriteMark.key(String(table)) }
+
   /// Nil for commands that add none.
   var rowCount: Int? {
     switch self {
     case .append(_, let columns): columns.first?.count ?? 0
     case .versions(let command): command.rowCount
-    case .once(_, let command): command.rowCount
+    case .once(_, let command), .marked(_, let command): command.rowCount
     default: nil
     }
   }
@@ -108,6 +126,10 @@ enum GroupCommand {
     case .versions(let command):
       encoder.add(Kind.versions.rawValue)
       try command.encode(into: &encoder)
+    case .marked(let mark, let command):
+      encoder.add(Kind.marked.rawValue)
+      mark.encode(into: &encoder)
+      try command.encode(into: &encoder)
     case .once(let write, let command):
       encoder.add(Kind.once.rawValue)
       write.encode(into: &encoder)
@@ -136,6 +158,8 @@ enum GroupCommand {
         return .create(creation, decoder.isAtEnd ? nil : try ReplicaDefinition(from: &decoder))
       case .versions: return .versions(try VersionCommand(from: &decoder))
       case .once: return .once(try WriteID(from: &decoder), try GroupCommand(Array(try decoder.rest()), at: place))
+      case .marked:
+        return .marked(try WriteMark(from: &decoder), try GroupCommand(Array(try decoder.rest()), at: place))
       case nil: throw place.damaged("there is no such command")
       }
     }

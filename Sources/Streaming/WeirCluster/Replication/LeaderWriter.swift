@@ -1,5 +1,6 @@
 import WeirRaft
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// Appends rows to a replicated table on whichever node leads its group.
@@ -52,6 +53,19 @@ final class LeaderWriter: RowTarget {
         throw KernelError.value(VersionMachine.missing(name))
       }
       return try table.append(columns)
+    }
+  }
+}
+
+extension LeaderWriter: PositionedTable {
+  /// It has every append whose outcome was unknown, unless that will never take effect.
+  func position(of writer: UInt64) throws -> WritePosition? {
+    guard let table = streamID ?? (replica.sink as? VersionReplicator)?.tableID else { return nil }
+    return try cluster.whileTaken {
+      _ = try group.commit(.noop, for: node, isRepeatable: true)
+      return cluster.loop.perform {
+        group.latestReplica.flatMap { group.machine(of: $0).positions[GroupCommand.writer(writer, of: table)] }
+      }
     }
   }
 }

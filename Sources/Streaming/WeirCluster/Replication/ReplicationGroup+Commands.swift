@@ -136,7 +136,9 @@ extension ReplicationGroup {
   func append(
     _ columns: [Vector], to table: Int, session: Int, sequence: Int, for node: NodeID?
   ) throws -> Int {
-    let command = GroupCommand.append(table: table, columns)
+    // A session counts its appends itself.
+    let plain = GroupCommand.append(table: table, columns)
+    guard let command = session == 0 ? try plain.marked(for: table, at: self, adding: columns) : plain else { return 0 }
     let bytes = try (session == 0 ? command.numbered() : command).encoded()
     let content = LogEntry.Content.command(session: session, sequence: sequence, bytes)
     guard
@@ -188,7 +190,8 @@ final class TableReplicator: RowReplicator {
 
   func append(_ columns: [Vector]) throws -> Int {
     let columns = group.isServed ? try withSymbols(columns) : columns
-    let command: GroupCommand = .append(table: table, columns)
+    guard let command = try GroupCommand.append(table: table, columns).marked(for: table, at: self, adding: columns)
+    else { return 0 }
     let result: CommandResult =
       try PipelineOwner.ofTask.map { try group.forward(command, of: $0, from: node) } ?? group.commit(command, on: node)
     guard case .appended(_, let count) = result else { return 0 }

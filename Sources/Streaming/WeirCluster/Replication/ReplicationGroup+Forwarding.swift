@@ -2,17 +2,9 @@ import Synchronization
 import WeirHost
 import WeirRaft
 import WeirRuntime
+import WeirStorage
 import WeirStreams
 import WeirTables
-
-/// A write of a stream graph whose outcome is not known yet.
-struct ForwardedWrite {
-  let id: WriteID
-  /// Whether a task is sending it.
-  var isRunning: Bool = true
-  /// Nil for a write that nobody will try again.
-  weak var batch: RetriedWrite?
-}
 
 // The writes of stream graphs. A graph stays on its node, so its writes go to whichever node leads.
 extension ReplicationGroup {
@@ -24,17 +16,12 @@ extension ReplicationGroup {
   /// - Throws: what the command was refused for; `.writeConflict` if no leader has confirmed it.
   func forward(_ command: GroupCommand, of graph: PipelineOwner, from node: NodeID) throws -> CommandResult {
     let site: Site? = nodes[node].life?.site
-    let batch: RetriedWrite? = RetriedWrite.current
-    let (writer, write): (Int, WriteID) = loop.perform { beginWrite(of: batch, from: node) }
-    var isConfirmed: Bool = false
-    defer {
-      loop.perform {
-        if isConfirmed { forwardedWrites[writer] = nil } else { forwardedWrites[writer]?.isRunning = false }
-      }
-    }
+    let (writer, write): (Int, WriteID) = loop.perform { beginWrite(from: node) }
+    defer { loop.perform { _ = forwardingClients.remove(writer) } }
     let content: LogEntry.Content = .command(session: 0, sequence: 0, try GroupCommand.once(write, command).encoded())
     let clock: any Clock = nodes[node].host.clock
-    let limit: Int64 = PipelineOwner.keepsRefusedRows ? 2 * patience : max(2 * patience, Self.forwardingNanosecondsMax)
+    // A batch with a mark waits in memory, and is sent again.
+    let limit: Int64 = WriteRound.ofTask?.given != nil ? 2 * patience : max(2 * patience, Self.forwardingNanosecondsMax)
     let end: Int64 = clock.monotonicNanoseconds().clampedSum(limit)
     var attemptCount: Int = 0
     defer { if attemptCount > 1 { graph.waitingWriteCount.subtract(1, ordering: .relaxed) } }
@@ -54,10 +41,7 @@ extension ReplicationGroup {
         // The leader has stopped since it was found.
         answer = nil
       }
-      if case .applied(let outcome)? = answer {
-        isConfirmed = true
-        return try result(of: outcome)
-      }
+      if case .applied(let outcome)? = answer { return try result(of: outcome) }
       clock.sleep(nanoseconds: Self.forwardingPause)
     }
     throw KernelError(
@@ -79,20 +63,14 @@ extension ReplicationGroup {
     }
   }
 
-  /// Returns the id of a write, with the number of its client. A client has one write until that is confirmed.
+  /// Returns the id of a write, with the number of its client. A client has one write at a time.
   /// - Precondition: called under the monitor of the event loop.
-  private func beginWrite(of batch: RetriedWrite?, from node: NodeID) -> (Int, WriteID) {
-    forwardedWrites = forwardedWrites.filter { $0.value.isRunning || $0.value.batch != nil }
-    if let batch, let known = forwardedWrites.first(where: { $0.value.batch === batch }) {
-      forwardedWrites[known.key]?.isRunning = true
-      return (known.key, known.value.id)
-    }
+  private func beginWrite(from node: NodeID) -> (Int, WriteID) {
     var writer: Int = 0
-    while forwardedWrites[writer] != nil { writer += 1 }
+    while !forwardingClients.insert(writer).inserted { writer += 1 }
     // The term tells the tickets of this process from those of an earlier one. Each attempt counts as a repetition.
     let sequence: Int = (Int(servers[node].node.currentTerm) << 40) + makeTicket()
     let id: WriteID = WriteID(client: " graph \(writer)", sequence: -sequence, ordinal: 1)
-    forwardedWrites[writer] = ForwardedWrite(id: id, batch: batch)
     return (writer, id)
   }
 }

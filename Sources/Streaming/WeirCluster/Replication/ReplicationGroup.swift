@@ -64,8 +64,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// What the subscriptions of the group do, by name. The log has their names: functions are not written down.
   var subscriptions: [String: GroupSubscription] = [:]
   var engines = GroupEngines()
-  /// The writes of stream graphs that are under way or will be tried again, by their clients of `AppliedWrites`.
-  var forwardedWrites: [Int: ForwardedWrite] = [:]
+  /// The clients of `AppliedWrites` whose writes for stream graphs are under way.
+  var forwardingClients: Set<Int> = []
   /// The nodes whose subscriptions run because they lead.
   private(set) var leading: NodeSet = []
   /// The nodes that stop after the current event. Their files must not change any more.

@@ -30,6 +30,7 @@ struct TableMachine: StateMachine {
   private(set) var checkpoints = GroupCheckpoints()
   private(set) var parts = GroupParts()
   private var writes = AppliedWrites()
+  private(set) var positions = WritePositions()
 
   init(_ group: ReplicationGroup, on node: NodeID) {
     (self.group, self.node, site) = (group, node, group.nodes[node].life?.site)
@@ -141,6 +142,14 @@ struct TableMachine: StateMachine {
         member.definition.timestampColumn = name
       }
     case .versions(let command): return try versions.apply(command, at: index)
+    case .marked(let mark, let command):
+      guard positions[mark.writer]?.covers(mark) != true else {
+        return .appended(firstOffset: 0, rowCount: command.rowCount ?? 0)
+      }
+      let result = try apply(command, at: index)
+      if case .refused = result { return result }
+      positions.add(mark)
+      return result
     case .once(let write, let command):
       if let earlier = try writes.result(of: write, rowCount: command.rowCount ?? 0) { return earlier }
       let result = try apply(command, at: index)
@@ -233,8 +242,11 @@ struct TableMachine: StateMachine {
       for column in rows.columns { try encoder.add(column) }
     }
     try versions.encode(into: &encoder)
-    if !writes.isEmpty || checkpoints.term > 0 || !parts.all.isEmpty { writes.encode(into: &encoder) }
+    if !writes.isEmpty || checkpoints.term > 0 || !parts.all.isEmpty || !positions.isEmpty {
+      writes.encode(into: &encoder)
+    }
     for creation in parts.all { creation.encode(into: &encoder) }
+    if !positions.isEmpty { positions.encode(into: &encoder) }
     if checkpoints.term > 0 { checkpoints.encode(into: &encoder) }
   }
 
@@ -258,6 +270,7 @@ struct TableMachine: StateMachine {
     checkpoints = GroupCheckpoints()
     parts = GroupParts()
     while !decoder.isAtEnd, try PartCreation.isNext(in: decoder) { try parts.add(try PartCreation(from: &decoder)) }
+    positions = try WritePositions.isNext(in: decoder) ? try WritePositions(from: &decoder) : WritePositions()
     while !decoder.isAtEnd { try checkpoints.apply(try CheckpointCommand(from: &decoder), subscriptions: []) }
     // The tables come last, because they are shared for their owners.
     for table in tables { try add(table.definition, id: table.id, rows: table.rows, from: table.offset) }
@@ -294,6 +307,7 @@ struct TableMachine: StateMachine {
     guard hasSameTables else { return "tables" }
     guard subscriptions.elementsEqual(other.subscriptions, by: { $0 == $1 }) else { return "subscriptions" }
     guard parts == other.parts else { return "creations" }
+    guard positions == other.positions else { return "positions" }
     var own: ByteEncoder = ByteEncoder()
     var others: ByteEncoder = ByteEncoder()
     checkpoints.encode(into: &own)

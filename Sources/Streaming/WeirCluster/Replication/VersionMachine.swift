@@ -175,6 +175,10 @@ final class VersionReplicator: ChangeSink, @unchecked Sendable {
   var waiting: AppendQueue? { nil }
   var publishesChanges: Bool { true }
 
+  var tableID: Int { table }
+
+  func willChange() throws { try WriteRound.ofTask?.awaitJournal() }
+
   static func commit(_ steps: [TableStep]) throws {
     for step in steps { try (step.table.sink as? VersionReplicator)?.commit(step) }
   }
@@ -188,7 +192,8 @@ final class VersionReplicator: ChangeSink, @unchecked Sendable {
     }
     defer { group.loop.perform { next = nil } }
     // For a dropped table, `apply` gives the error.
-    let command: GroupCommand = .versions(.changeRows(table: table, base: base ?? 0, tag: tag, change))
+    let plain: GroupCommand = .versions(.changeRows(table: table, base: base ?? 0, tag: tag, change))
+    guard let command = try plain.marked(for: table, at: self, adding: step.addedRows) else { return }
     if let graph = PipelineOwner.ofTask { return try forward(command, base: base, of: graph) }
     _ = try group.commit(command, on: node)
   }

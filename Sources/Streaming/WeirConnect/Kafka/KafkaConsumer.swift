@@ -82,12 +82,16 @@ final class KafkaConsumer: SessionlessObject, TextRepresentable {
   }
 
   func committed(_ entries: [PartitionOffset], milliseconds: Int32) throws -> [TopicPartition: Int64] {
+    try commits(of: entries, milliseconds: milliseconds).mapValues(\.offset)
+  }
+
+  func commits(of entries: [PartitionOffset], milliseconds: Int32) throws -> [TopicPartition: PartitionOffset] {
     guard !entries.isEmpty else { return [:] }
     let (code, answer) = library.withList(entries.map { PartitionOffset(key: $0.key) }) {
       library.committed(client.handle, $0, milliseconds)
     }
     try library.check(code)
-    return Dictionary(answer.map { ($0.key, $0.offset) }) { $1 }
+    return Dictionary(answer.map { ($0.key, $0) }) { $1 }
   }
 
   /// The first offset that the broker has, and the one after its last message.

@@ -48,7 +48,7 @@ final class KafkaJob: SessionlessObject, TextRepresentable, @unchecked Sendable 
     }
     log = MessageLog(of: "the Kafka job \(name)", module: "kafka", session: session)
     reader = KafkaReader(
-      consumer, MessageQueue(followsHandler: false, countMax: depth), log, target.positions,
+      consumer, MessageQueue(followsHandler: false, countMax: depth), log, target,
       commitsBatches: commitsBatches)
     let options = KafkaWriter.Options(
       isTable: isTable, batchSize: isTable ? max(0, batchSize) : 0, throttleSeconds: throttle)

@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// The polling half of a job. It moves messages from the library into the queue, follows rebalances, and commits.
@@ -22,6 +23,7 @@ final class KafkaReader: @unchecked Sendable {
     var durable: Int64 = PartitionOffset.invalid
     /// The end of the log at the last query.
     var high: Int64 = PartitionOffset.invalid
+    var writer: PartitionWriter?
   }
 
   /// The partition of the last message. Its `next` is written back when the partition changes, and after each poll.
@@ -40,6 +42,8 @@ final class KafkaReader: @unchecked Sendable {
   private let library: KafkaLibrary
   private let log: MessageLog
   private let positions: StoredPositions?
+  /// Returns the offset after the last message that the job's table has from a writer.
+  private let nextOffset: (PartitionWriter) throws -> Int64?
   /// The offsets after the rows that were durable when the job began.
   private let initialOffsets: [TopicPartition: Int64]
   private let commitsBatches: Bool
@@ -59,13 +63,13 @@ final class KafkaReader: @unchecked Sendable {
 
   /// - Parameter commitsBatches: whether it commits after each batch, besides what the library does by itself.
   init(
-    _ consumer: KafkaConsumer, _ queue: MessageQueue, _ log: MessageLog, _ positions: StoredPositions?,
-    commitsBatches: Bool
+    _ consumer: KafkaConsumer, _ queue: MessageQueue, _ log: MessageLog, _ target: KafkaTarget, commitsBatches: Bool
   ) {
+    nextOffset = target.nextOffset
     self.consumer = consumer
     self.queue = queue
     self.log = log
-    self.positions = positions
+    positions = target.positions
     self.commitsBatches = commitsBatches
     client = consumer.client
     library = client.library
@@ -107,15 +111,22 @@ final class KafkaReader: @unchecked Sendable {
   /// Stores offsets for the next commit. The writer calls it when their rows would survive a kill.
   /// - Parameter offsets: for the indices of sources, the offset after the last message.
   func store(_ offsets: [Int32: Int64]) {
-    sources.withLock { sources in
-      for (index, offset) in offsets { sources[Int(index)].durable = offset }
-      let entries: [PartitionOffset] = sources.filter { $0.isAssigned && $0.durable >= max(0, $0.start) }
-        .map { PartitionOffset(key: $0.key, offset: $0.durable) }
-      // The library refuses an offset during a rebalance. It is stored again afterwards, if the partition stays.
-      library.withList(entries) { library.storeOffsets(client.handle, $0) }
-    }
+    sources.withLock { sources in for (index, offset) in offsets { sources[Int(index)].durable = offset } }
     hasNewOffsets.store(true, ordering: .relaxed)
+    // The library would commit them without their metadata, so the job makes its automatic commits instead.
+    if !client.commitsByItself { storeInLibrary() }
   }
+
+  private var durableOffsets: [PartitionOffset] {
+    assigned.filter { $0.durable >= max(0, $0.start) }
+      .map { PartitionOffset(key: $0.key, offset: $0.durable, metadata: $0.writer?.metadata ?? "") }
+  }
+
+  /// Lets a script commit the offsets. The library refuses them during a rebalance, and gets them again afterwards.
+  private func storeInLibrary() { library.withList(durableOffsets) { library.storeOffsets(client.handle, $0) } }
+
+  /// - Parameter source: that of a message's position.
+  func writer(of source: Int32) -> PartitionWriter? { sources.withLock { $0[Int(source)].writer } }
 
   @discardableResult
   private func update(_ key: TopicPartition, _ change: (inout Source) -> Void) -> Int {
@@ -135,7 +146,10 @@ final class KafkaReader: @unchecked Sendable {
     client.context.hasResetOffset.store(false, ordering: .relaxed)
     let known: [TopicPartition: Int64] = client.context.nextOffsets.withLock { $0 }
     reassign(consumer.assignment.map { PartitionOffset(key: $0.key, offset: known[$0.key] ?? PartitionOffset.invalid) })
-    var (commitTime, repeatTime): (Deadline, Deadline) = (Deadline(milliseconds: 0), Deadline(milliseconds: 0))
+    let automaticPause: Int? = client.commitsByItself ? client.settings.commitMilliseconds : nil
+    let pause: Int? = commitsBatches ? KafkaClient.stepMilliseconds : automaticPause
+    var commitTime: Deadline = Deadline(milliseconds: commitsBatches ? 0 : pause ?? 0)
+    var repeatTime: Deadline = Deadline(milliseconds: 0)
     while !isStopping.load(ordering: .relaxed) {
       if let entries = consumer.takeAssigned() { reassign(entries) }
       awaitRoom()
@@ -143,11 +157,12 @@ final class KafkaReader: @unchecked Sendable {
       deliver()
       if exchange(&hasRebalanced, with: false) { resumeAfterRebalance() }
       if client.context.hasResetOffset.exchange(false, ordering: .sequentiallyConsistent) { returnToMissingOffsets() }
-      // The library skips a commit without a new offset, so the repetition only makes up for a failed one.
-      guard commitsBatches, commitTime.isOver, hasNewOffsets.exchange(false, ordering: .relaxed) || repeatTime.isOver
+      // The repetition makes up for a failed commit.
+      guard let pause, commitTime.isOver, hasNewOffsets.exchange(false, ordering: .relaxed) || repeatTime.isOver
       else { continue }
-      _ = library.commit(client.handle, nil, 1)
-      (commitTime, repeatTime) = (Deadline(milliseconds: KafkaClient.stepMilliseconds), Deadline(milliseconds: 3000))
+      let entries: [PartitionOffset] = durableOffsets
+      if !entries.isEmpty { library.withList(entries) { library.commit(client.handle, $0, 1) } }
+      (commitTime, repeatTime) = (Deadline(milliseconds: pause), Deadline(milliseconds: 3000))
     }
     queue.close()
     _ = queue.awaitEnd(until: .never)
@@ -157,7 +172,7 @@ final class KafkaReader: @unchecked Sendable {
     if !rest.isEmpty {
       replaceAssignment(rest)
       // An assignment clears the stored offsets, which a script may still commit.
-      store([:])
+      storeInLibrary()
     }
     client.context.reader = nil
   }
@@ -297,15 +312,17 @@ final class KafkaReader: @unchecked Sendable {
     hasRebalanced = true
     // The writer reads the table again, and skips the messages that it has beyond the known offsets.
     positions?.invalidate()
-    let committed: [TopicPartition: Int64]? = persist {
-      try consumer.committed(entries.filter { !$0.isChosen }, milliseconds: Self.queryMilliseconds)
+    let committed: [TopicPartition: PartitionOffset]? = persist {
+      try consumer.commits(of: entries.filter { !$0.isChosen }, milliseconds: Self.queryMilliseconds)
     }
     let stored: [TopicPartition: Int64] = positions?.nextOffsets ?? [:]
     return entries.map { entry in
       let (key, isChosen): (TopicPartition, Bool) = (entry.key, entry.isChosen)
       var source: Source = Source(key: key)
       if !isChosen { update(key) { source = $0 } }
-      source.start = max(isChosen ? entry.offset : committed?[key] ?? .min, stored[key] ?? .min)
+      let (writer, first): (PartitionWriter, Int64) = resume(entry, after: committed?[key])
+      source.writer = writer
+      source.start = max(first, stored[key] ?? .min)
       source.durable = max(source.durable, initialOffsets[key] ?? PartitionOffset.invalid)
       if !isChosen, source.start < 0 {
         source.start = committed == nil || source.next >= 0 ? PartitionOffset.invalid : client.settings.firstOffset
@@ -326,6 +343,22 @@ final class KafkaReader: @unchecked Sendable {
       }
       return PartitionOffset(key: key, offset: source.next)
     }
+  }
+
+  /// Returns the writer of a partition, and the offset at which it goes on; a negative one if there is none.
+  private func resume(_ entry: PartitionOffset, after commit: PartitionOffset?) -> (PartitionWriter, Int64) {
+    let offset: Int64 = entry.isChosen ? entry.offset : commit?.offset ?? .min
+    let own: PartitionWriter? =
+      offset < 0
+      ? PartitionWriter(of: entry.key, in: client.settings.group) : PartitionWriter(metadata: commit?.metadata ?? "")
+    if let own, !entry.isChosen { return (own, persist { try nextOffset(own) }.flatMap(\.self) ?? offset) }
+    var random: SeededRandom = client.context.events.session.host.entropy.makeRandom(for: "kafka")
+    let new: PartitionWriter = PartitionWriter(id: random.next())
+    if offset >= 0, commitsBatches || client.commitsByItself {
+      // A later commit makes up for a failure.
+      try? consumer.commit([PartitionOffset(key: entry.key, offset: offset, metadata: new.metadata)])
+    }
+    return (new, offset)
   }
 
   /// Lets the writer catch up and commits, so that the next owner of the partitions repeats nothing. A writer that
@@ -363,8 +396,9 @@ final class KafkaReader: @unchecked Sendable {
   /// Commits the durable offsets, and waits for the broker.
   private func commit() {
     store([:])
-    guard commitsBatches || client.commitsByItself else { return }
-    do { try consumer.commit(nil) } catch {
+    let entries: [PartitionOffset] = durableOffsets
+    guard commitsBatches || client.commitsByItself, !entries.isEmpty else { return }
+    do { try consumer.commit(entries) } catch {
       let text: String = "its offsets are not committed: \(ScriptError(error, at: .none).text)"
       // A later commit makes up for it, unless this is the last one.
       if isStopping.load(ordering: .relaxed) { log.notify("has ended, and \(text)") }

@@ -87,6 +87,14 @@ struct KafkaSettings {
     try session.requireLocal("use GSSAPI or OAUTHBEARER; set sasl.mechanisms to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")
   }
 
+  var group: String { values["group.id"] ?? "" }
+
+  /// The pause between the commits of `enable.auto.commit`; nil for no such commits.
+  var commitMilliseconds: Int? {
+    let pause: Int = values["auto.commit.interval.ms"].flatMap { Int($0) } ?? 5000
+    return pause > 0 ? pause : nil
+  }
+
   /// The offset of a partition for which the group has none.
   var firstOffset: Int64 {
     switch values["auto.offset.reset"]?.lowercased() {

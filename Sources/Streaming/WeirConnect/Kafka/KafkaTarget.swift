@@ -131,10 +131,32 @@ final class KafkaTarget {
     return columns
   }
 
-  /// Appends the rows of consecutive messages of a partition.
-  /// - Parameter span: the partition and the first and last offset; nil without `positionColumns`.
+  /// Whether the job has to append the messages of each partition apart.
+  var storesPositions: Bool { positions != nil || rows?.positioned != nil }
+
+  var isFunction: Bool { function != nil }
+
+  /// The offset after the last message that the table has from a writer; nil for none. Any task may ask.
+  func nextOffset(of writer: PartitionWriter) throws -> Int64? { try rows?.positioned.flatMap(writer.nextOffset) }
+
+  /// Appends the rows of consecutive messages of a partition as one change of their writer.
   /// - Returns: false, with nothing done, if the table has the first message already.
   func append(
+    _ parsed: TableSnapshot, _ span: (key: TopicPartition, offsets: ClosedRange<Int64>)?, by writer: PartitionWriter?,
+    inUTC: Bool
+  ) throws -> Bool {
+    guard let writer, let offsets = span?.offsets else { return try append(parsed, span, inUTC: inUTC) }
+    // A Raft group makes this check itself, when it applies the entry.
+    if !isReplicated, try nextOffset(of: writer) ?? 0 > offsets.lowerBound { return false }
+    let round: WriteRound =
+      isFunction ? writer.round(of: offsets.upperBound) : writer.write(through: offsets.upperBound)
+    return try WriteRound.current.withValue(round) { try append(parsed, span, inUTC: inUTC) }
+  }
+
+  /// Appends the rows of consecutive messages of a partition.
+  /// - Parameter span: the partition and the first and last offset.
+  /// - Returns: false, with nothing done, if the table has the first message already.
+  private func append(
     _ parsed: TableSnapshot, _ span: (key: TopicPartition, offsets: ClosedRange<Int64>)?, inUTC: Bool
   ) throws
     -> Bool

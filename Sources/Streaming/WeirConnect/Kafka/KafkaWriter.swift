@@ -94,7 +94,7 @@ final class KafkaWriter: @unchecked Sendable {
   /// The indices of the messages for each append. With positions, each chunk has one partition.
   private func chunks() -> [[Int]] {
     var groups: [[Int]] = [Array(0..<batch.count)]
-    if target.positions != nil {
+    if target.storesPositions {
       groups = []
       for index in 0..<batch.count {
         let source: Int = Int(batch.position(index)?.source ?? 0)
@@ -180,7 +180,7 @@ final class KafkaWriter: @unchecked Sendable {
       var offsets: [Int64] = []
       var rows: TableSnapshot =
         try builtIn.map { try parse(indices, with: $0, offsets: &offsets) } ?? call(with: indices)
-      if let span = span(of: indices), rows.rowCount > 0 {
+      if target.positions != nil, let span = span(of: indices), rows.rowCount > 0 {
         let column: FixedVector = try FixedVector(.long, count: rows.rowCount)
         for row in 0..<rows.rowCount {
           column.pointer(Int64.self)[row] = offsets.isEmpty ? span.offsets.upperBound : offsets[row]
@@ -223,9 +223,10 @@ final class KafkaWriter: @unchecked Sendable {
     return table.snapshot
   }
 
-  /// The partition and the offsets of some messages; nil without `positionColumns`.
+  /// The partition and the offsets of some messages; nil unless tables store them. A function that gets batches would
+  /// get other ones after a crash.
   private func span(of indices: [Int]) -> (key: TopicPartition, offsets: ClosedRange<Int64>)? {
-    guard target.positions != nil, let first = batch.position(indices[0]),
+    guard target.storesPositions || target.isFunction && !options.isTable, let first = batch.position(indices[0]),
       let last = batch.position(indices[indices.count - 1])
     else { return nil }
     let key: TopicPartition = TopicPartition(topic: batch.topic(indices[0]), partition: first.partition)
@@ -235,7 +236,10 @@ final class KafkaWriter: @unchecked Sendable {
   /// - Returns: whether the messages were new to the table, or a failure if their rows are at fault.
   private func append(_ parsed: Parsed) throws -> Result<Bool, ScriptError> {
     var misfits: Misfits = Misfits()
-    func append() throws -> Bool { try target.append(parsed.rows, span(of: parsed.indices), inUTC: builtIn != nil) }
+    let writer: PartitionWriter? = batch.position(parsed.indices[0]).flatMap { reader.writer(of: $0.source) }
+    func append() throws -> Bool {
+      try target.append(parsed.rows, span(of: parsed.indices), by: writer, inUTC: builtIn != nil)
+    }
     let outcome: Result<Bool, ScriptError> = try attempt(isPassing: target.isPassing) {
       misfits = Misfits()
       // After a failure, a table gets the messages one by one, which finds the bad ones.

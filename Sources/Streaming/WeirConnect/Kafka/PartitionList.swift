@@ -15,6 +15,8 @@ struct PartitionOffset: Sendable {
 
   let key: TopicPartition
   var offset: Int64 = PartitionOffset.invalid
+  /// The text that a commit stores with the offset.
+  var metadata: String = ""
 
   /// Whether the offset holds, whatever the group has committed.
   var isChosen: Bool { offset != Self.invalid && offset != Self.stored }
@@ -27,7 +29,7 @@ extension KafkaLibrary {
     let topic: Text
     let partition: Int32
     var offset: Int64
-    let metadata: (Raw?, Int, Raw?)
+    var metadata: (bytes: UnsafeMutableRawPointer?, count: Int, opaque: Raw?)
     let error: Int32
     let reserved: Raw?
   }
@@ -44,8 +46,12 @@ extension KafkaLibrary {
   }
 
   func entries(of list: Handle) -> [PartitionOffset] {
-    elements(of: list).map {
-      PartitionOffset(key: TopicPartition(topic: String(cString: $0.topic), partition: $0.partition), offset: $0.offset)
+    elements(of: list).map { element in
+      let bytes = UnsafeRawBufferPointer(
+        start: element.metadata.bytes, count: element.metadata.bytes == nil ? 0 : element.metadata.count)
+      return PartitionOffset(
+        key: TopicPartition(topic: String(cString: element.topic), partition: element.partition),
+        offset: element.offset, metadata: String(decoding: bytes, as: UTF8.self))
     }
   }
 
@@ -55,9 +61,22 @@ extension KafkaLibrary {
   func withList(_ entries: [PartitionOffset], _ call: (Handle) -> Int32) -> (code: Int32, entries: [PartitionOffset]) {
     let list: Handle = newList(Int32(clamping: entries.count))
     defer { destroyList(list) }
+    var lent: [(element: UnsafeMutablePointer<Element>, bytes: UnsafeMutableRawBufferPointer)] = []
+    // The library would free the metadata with its own allocator.
+    defer {
+      for (element, bytes) in lent {
+        if element.pointee.metadata.bytes == bytes.baseAddress { element.pointee.metadata = (nil, 0, nil) }
+        bytes.deallocate()
+      }
+    }
     for entry in entries {
-      addToList(list, entry.key.topic, entry.key.partition).assumingMemoryBound(to: Element.self).pointee.offset =
-        entry.offset
+      let element = addToList(list, entry.key.topic, entry.key.partition).assumingMemoryBound(to: Element.self)
+      element.pointee.offset = entry.offset
+      guard !entry.metadata.isEmpty else { continue }
+      let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: entry.metadata.utf8.count, alignment: 1)
+      bytes.copyBytes(from: entry.metadata.utf8)
+      element.pointee.metadata = (bytes.baseAddress, bytes.count, nil)
+      lent.append((element, bytes))
     }
     let code: Int32 = call(list)
     return (code != 0 ? code : elements(of: list).first { $0.error != 0 }?.error ?? 0, self.entries(of: list))

@@ -8,7 +8,7 @@ import WeirTables
 ///     let change = try GraphChange(from: record, savedIn: directory, to: definition, plan, in: session)
 ///     try change.resume()
 ///     try change.check(allowsLoss: false, origin)
-///     try change.writeStates(in: nextDirectory)
+///     try change.writeStates(in: nextDirectory, adding: nil)
 final class GraphChange {
   /// The subscriptions of the new graph that go on from a former one, with the offsets of their next rows.
   private(set) var subscriptions: [GraphSubscription] = []
@@ -16,6 +16,12 @@ final class GraphChange {
   private(set) var formerSubscriptions: [GraphSubscription]
   /// Whether a subscription may skip the rows that retention has removed.
   var allowsGap: Bool = false
+  /// Whether changed steps compute their states again. Otherwise these count as lost.
+  var rebuildsStates: Bool = false
+  /// The steps that do, and those that start empty because they follow the system clock.
+  private(set) var rebuilt: [Int] = []
+  private var emptied: [Int] = []
+  private let formerRevision: Int
   /// For each table, the most rows that a subscription skips.
   private var gaps: [String: Int] = [:]
   private let isSaved: Bool
@@ -53,6 +59,7 @@ final class GraphChange {
     self.session = session
     self.states = states
     isSaved = directory != nil
+    formerRevision = former.revision
     formerSubscriptions = try former.subscriptions.map { try $0.resolved(in: session) }
     inlets = new.routes.map { new.inlets(from: $0.consumer) }
     formerInlets = old.routes.map { old.inlets(from: $0.consumer) }
@@ -98,10 +105,56 @@ final class GraphChange {
       else { continue }
       _ = try plan.ignoreNewColumns(at: step, since: old.steps[former]) { true }
     }
+    let misfits: [Int] = rebuildsStates ? Array(exchange(&losses, with: [:]).keys) : []
     try readFormerOffsets()
     for index in new.routes.indices.reversed() { try continueRoute(index) }
     try checkRemovedBuffers()
+    if rebuildsStates { try planRebuild(of: misfits) }
   }
+
+  var marks: [Vector] { states.marks }
+
+  /// Chooses the steps that compute their states again: the changed and the added ones, and those after them.
+  private func planRebuild(of misfits: [Int]) throws {
+    func after(_ steps: [Int]) -> Set<Int> {
+      Set(steps.flatMap { new.inlets(from: GraphDefinition.Consumer(index: $0, side: 0)) }.map(\.step))
+    }
+    func isEdited(_ step: GraphStep, _ former: GraphStep) -> Bool {
+      !step.isCopy(of: former) && !(step.arguments + former.arguments).contains { $0.stored.isEmpty }
+    }
+    let all: [Int] = new.steps.indices.filter { new.steps[$0].hasState }
+    let changed: [Int] = all.filter { step in
+      guard !new.steps[step].method.isVariable else { return false }
+      guard let former = formerSteps[step] else { return true }
+      let (now, before): ([GraphStep], [GraphStep]) = (new.functions(before: step), old.functions(before: former))
+      return now.count != before.count || zip(now, before).contains(where: isEdited)
+        || new.steps[step].method.role == .udf && isEdited(new.steps[step], old.steps[former])
+    }
+    let timed: Set<Int> = after(try all.filter { try new.steps[$0].followsClock(plan.values[$0]) })
+    for step in after(changed + misfits).intersection(all).sorted() {
+      if try getsAllRows(step) {
+        if formerSteps[step].map(states.has) == true { emptied.append(step) }
+      } else if timed.contains(step) {
+        emptied.append(step)
+      } else {
+        rebuilt.append(step)
+      }
+    }
+    for index in rebuiltRoutes.keys {
+      guard let table = try table(of: new.routes[index]), try StreamHub.firstAvailableOffset(of: table) > 0 else {
+        continue
+      }
+      let name: String = GraphSchema.ownPart(of: new.routes[index].table.name)
+      for step in rebuilt where needs(index, step) {
+        noteLoss(of: step, "has changed, and retention has removed the first rows of `\(name)`")
+      }
+    }
+  }
+
+  private func needs(_ route: Int, _ step: Int) -> Bool { new.steps[step].method.isVariable || reaches(route, step) }
+
+  /// For each route that feeds such a step, the offset at which it goes on.
+  var rebuiltRoutes: [Int: Int] { offsets.filter { route, end in end > 0 && rebuilt.contains { needs(route, $0) } } }
 
   /// Plans a start without the former checkpoint.
   func discardCheckpoint() throws {
@@ -125,6 +178,8 @@ final class GraphChange {
     if let state = states.sample(of: former), let fingerprint = plan.fingerprints[step] {
       let changed: [String] = state.differences(from: fingerprint)
       guard changed.isEmpty else { return "differs in its " + changed.joined(separator: " and ") }
+      let edits: [String] = state.edits(in: fingerprint)
+      guard edits.isEmpty else { return "was computed with another " + edits.joined(separator: " and ") }
       guard try plan.canRead(state, at: step) else { return "has a state of another layout" }
     }
     guard new.division(of: step) == old.division(of: former) else {
@@ -238,7 +293,26 @@ final class GraphChange {
   private func carry(_ offset: Int, to index: Int) {
     offsets[index] = offset
     let route: GraphLayout.Route = new.routes[index]
-    subscriptions.append(GraphSubscription(table: route.table.name, action: route.action, firstOffset: offset))
+    let names: [String] =
+      formerRoute(of: index).flatMap { own in formerSubscriptions.first { $0.isOf(own) } }.map {
+        [PipelineOwner.journalName($0.table, $0.action, revision: formerRevision)] + $0.formerNames.prefix(7)
+      } ?? []
+    subscriptions.append(
+      GraphSubscription(table: route.table.name, action: route.action, firstOffset: offset, formerNames: names))
+  }
+
+  /// The former route whose rounds in the journal a route repeats.
+  private func formerRoute(of index: Int) -> GraphLayout.Route? {
+    let route: GraphLayout.Route = new.routes[index]
+    let fed: [GraphLayout.Inlet] = dependents(of: index).compactMap { inlet in
+      formerSteps[inlet.step].map { GraphLayout.Inlet(step: $0, side: inlet.side) }
+    }
+    let alike: [Int] = old.routes.indices.filter {
+      old.routes[$0].table.name == route.table.name
+        && (old.routes[$0].copyCount != route.copyCount || old.routes[$0].copy == route.copy)
+    }
+    let best: Int? = alike.max { formerReach[$0].intersection(fed).count < formerReach[$1].intersection(fed).count }
+    return best.map { old.routes[$0] }
   }
 
   /// Rows that wait in a buffer reach no step that has stopped reading it.
@@ -281,7 +355,9 @@ final class GraphChange {
   /// Whether each engine and subscription has the state and the offset that are stored under its name.
   var keepsAllNames: Bool {
     let steps: [Int] = StepMatching.candidates(in: new)
-    guard losses.isEmpty, matching.removedSteps.isEmpty, new.routes.count == old.routes.count else { return false }
+    guard losses.isEmpty, rebuilt.isEmpty, emptied.isEmpty, matching.removedSteps.isEmpty,
+      new.routes.count == old.routes.count
+    else { return false }
     func isSame(_ route: GraphLayout.Route, _ former: GraphLayout.Route) -> Bool {
       route.table.name == former.table.name && route.action == former.action
         && (isSaved || route.sourceOffset == former.sourceOffset)
@@ -316,15 +392,16 @@ final class GraphChange {
       session.notify(
         "weir: \(name) keeps its states, and skips \(gaps[table] ?? 0) rows that retention has removed from \(table)")
     }
-    let emptied: [GraphStep] = lost.filter { formerSteps[$0].map(states.has) == true }.map { new.steps[$0] }
+    let discarded: [GraphStep] = lost.filter { formerSteps[$0].map(states.has) == true }.map { new.steps[$0] }
     try warn(
-      "discards the state of", emptied,
+      "discards the state of", discarded,
       hint: "all their metrics start empty, also the unchanged ones", origin)
   }
 
   /// Warns of the states that no step takes, and of the new engines that miss earlier rows.
   func warnOfOtherSteps(_ origin: WarningOrigin) throws {
     let kept: Set<Int> = Set(formerSteps.values)
+    guard !rebuildsStates else { return }
     let removed: [Int] = old.steps.indices.filter { states.has($0) && !kept.contains($0) }
     try warn("resumes without the former", removed.map { old.steps[$0] }, hint: "their states are removed", origin)
     let added: [Int] = try new.steps.indices.filter {
@@ -341,9 +418,25 @@ final class GraphChange {
     try origin.warn(.partialCheckpoint, "\(new.definition.name) \(predicate) \(titles)", hint: hint)
   }
 
+  /// Tells which steps have got other states.
+  /// - Parameter stepError: the last error of the rebuild.
+  func reportRebuild(stepError: String?) {
+    let name: String = new.definition.name
+    func titles(_ steps: [Int]) -> String { steps.map { new.steps[$0].title }.joined(separator: "; ") }
+    if !rebuilt.isEmpty {
+      session.notify(
+        "weir: \(name) has changed, and has rebuilt the state of \(titles(rebuilt)); its earlier results stay as they are"
+      )
+    }
+    if let stepError { session.notify("weir: the rebuilt states of \(name) lack rows that have failed: \(stepError)") }
+    if !emptied.isEmpty { session.notify("weir: \(name) has changed, and starts \(titles(emptied)) without a state") }
+  }
+
   /// Writes the states that stay, under the names of the new engines.
-  func writeStates(in directory: String) throws {
-    try states.write(for: new, keeping: formerSteps.filter { losses[$0.key] == nil }, in: directory)
+  /// - Parameter computed: the states of the new graph for the steps that rebuild theirs.
+  func writeStates(in directory: String, adding computed: GraphStates?) throws {
+    let kept: [Int: Int] = formerSteps.filter { losses[$0.key] == nil && !(rebuilt + emptied).contains($0.key) }
+    try states.write(for: new, keeping: kept, adding: computed.map { ($0, rebuilt) }, in: directory)
   }
 }
 

@@ -39,9 +39,33 @@ final class GraphStates {
     }
   }
 
+  /// The `GraphMarks` of the checkpoint.
+  var marks: [Vector] { Array(variables?.columns.dropFirst(1 + variableNames.count) ?? []) }
+
   /// Writes the checkpoint that another graph starts from. It has no offsets.
-  /// - Parameter formerSteps: for each step of that graph that keeps a state, its index in this one.
-  func write(for new: GraphLayout, keeping formerSteps: [Int: Int], in directory: String) throws {
+  /// - Parameters:
+  ///   - formerSteps: for each step of that graph that keeps a state, its index in this one.
+  ///   - rebuilt: states of that graph itself, and the steps that get them.
+  func write(
+    for new: GraphLayout, keeping formerSteps: [Int: Int], adding rebuilt: (states: GraphStates, steps: [Int])?,
+    in directory: String
+  ) throws {
+    var kept: [(String, Vector)] = try writeEngines(for: new, keeping: formerSteps, in: directory)
+    if let (states, steps) = rebuilt {
+      kept += try states.writeEngines(
+        for: new, keeping: Dictionary(uniqueKeysWithValues: zip(steps, steps)), in: directory)
+    }
+    guard let variables else { return }
+    variables.columns = [try StringVector(kept.map(\.0))] + kept.map(\.1) + marks
+    try variables.write(as: GraphWiring.anchorName(of: new.definition), in: directory)
+  }
+
+  /// - Returns: the variables of these steps, under their new names.
+  private func writeEngines(
+    for new: GraphLayout, keeping formerSteps: [Int: Int], in directory: String
+  ) throws
+    -> [(String, Vector)]
+  {
     var newNames: [String: String] = [:]
     for (step, former) in formerSteps.sorted(by: { $0.key < $1.key }) where has(former) {
       if case .variable = layout.steps[former].method.role {
@@ -58,12 +82,8 @@ final class GraphStates {
         }
       }
     }
-    guard let variables else { return }
-    let kept: [(String, Vector)] = zip(variableNames, variables.columns.dropFirst()).compactMap { name, value in
+    return zip(variableNames, variables?.columns.dropFirst() ?? []).compactMap { name, value in
       newNames[name].map { ($0, value) }
     }
-    let marks: [Vector] = Array(variables.columns.dropFirst(1 + variableNames.count))
-    variables.columns = [try StringVector(kept.map(\.0))] + kept.map(\.1) + marks
-    try variables.write(as: GraphWiring.anchorName(of: new.definition), in: directory)
   }
 }

@@ -24,8 +24,8 @@ struct GraphDefinition {
   var engineNames: [String] { steps.filter { $0.method.isEngine && !$0.name.isEmpty }.map(\.name) }
   /// Whether a later process can read all of its values.
   var isStored: Bool { !(steps.flatMap(\.arguments) + variables).contains { $0.stored.isEmpty } }
-  /// Whether all of its outputs drop repeated rows.
-  var hasKeyedOutputs: Bool { steps.allSatisfy { $0.isKeyed || ![.buffer, .sink].contains($0.method.role) } }
+  /// The table of `setDeadLetterTable`.
+  var declaredDeadLetters: String? { steps.first { $0.method.role == .deadLetters }?.name }
 
   var replicatedOutputs: [GraphStep] { steps.filter { $0.method.isReplicated && !$0.inputs.isEmpty } }
 

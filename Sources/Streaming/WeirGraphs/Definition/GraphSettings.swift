@@ -15,8 +15,8 @@ struct GraphSettings {
   private static let year: Int = 365 * 24 * hour
 
   static let checkpointKeys: [Key] = [
-    Key(name: "enable", usual: 0, range: 0...1),
-    Key(name: "interval", usual: hour, range: 10_000...year),
+    Key(name: "enable", usual: 1, range: 0...1),
+    Key(name: "interval", usual: 10_000, range: 10_000...year),
     Key(name: "timeout", usual: 600_000, range: 1000...hour),
     Key(name: "alignedTimeout", usual: 600_000, range: 100...hour),
     Key(name: "minIntervalBetweenCkpt", usual: 0, range: 0...year),

@@ -101,6 +101,17 @@ struct GraphStep {
   /// Whether the steps after it get their rows from a subscription.
   var isSubscribed: Bool { [.source, .sourceByName, .buffer].contains(method.role) }
 
+  /// Whether its results may depend on earlier rows.
+  var hasState: Bool {
+    guard method.role != .udf else { return arguments.contains { $0.name == "variableNames" } }
+    return method.isVariable || method.isBuiltinEngine && method.name != "ruleEngine"
+  }
+
+  /// Whether the system clock decides the windows of an engine, or gives its rows their times.
+  func followsClock(_ values: StepValues) throws -> Bool {
+    try values.integer("useSystemTime").map { $0 != 0 } ?? false || values.strings("triggeringPattern") == ["interval"]
+  }
+
   var label: String {
     guard name.isEmpty else { return name }
     return "\(method.isEngine && method.role != .map ? "engine" : method.name)_\(number)"

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirRuntime
 import WeirStreams
 import WeirTables
@@ -64,6 +65,7 @@ extension GraphCatalog {
         try board.save(entry, at: session.site)
         guard let run = entry.run else { return }
         guard let pause = entry.record.settings.checkpointPause else { return run.checkpointTimer?.pause() ?? () }
+        run.isIntervalGiven.store(entry.record.settings.given["interval"] != nil, ordering: .relaxed)
         run.checkpointTimer?.resume(every: pause)
         if run.anchor == nil { session.notify("weir: the checkpoints of \(entry.name) begin with its next start") }
       }

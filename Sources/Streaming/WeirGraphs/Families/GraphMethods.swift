@@ -1,4 +1,6 @@
+import WeirHost
 import WeirRuntime
+import WeirStreams
 import WeirTables
 
 /// A `StreamGraph` of a script: a definition that its methods extend.
@@ -194,6 +196,9 @@ enum GraphMethods {
         throw KernelError(.name, "\(name) has no rule engine \(change.name)")
       }
       change.arguments = try change.arguments.map { try $0.closed(over: engine.value.shape(), in: session) }
+      // A replay has the rules of the record, so no round with the former rules stays in the journal.
+      let (hub, clock): (StreamHub, any Clock) = (try StreamHub.of(session), session.host.clock)
+      if run.owner?.rounds.journal?.isAheadOfCheckpoint == true { _ = try run.takeCheckpoint(hub, clock) }
       try GraphWiring.changeRule(change, try change.values(in: session), of: definition, run, in: session)
       let earlier: Int? = definition.steps.firstIndex {
         $0.method.role == .ruleChange && $0.name == change.name && $0.arguments[0].stored == change.arguments[0].stored

@@ -236,21 +236,12 @@ extension GraphEntry {
   }
 
   fileprivate func semantics(in session: SessionContext) -> String {
-    let definition: GraphDefinition = record.definition
-    let isSaved: Bool = record.settings.hasCheckpoints && record.isSaved
-    guard isSaved, definition.hasKeyedOutputs, run?.replay.mayRepeatKeys != true,
-      UnrepeatableStep.sharedOutputs(of: definition, at: session.site).isEmpty
-    else { return "at-least-once" }
-    return isRepeatable ?? hasRepeatableSteps(beside: session) ? "exactly-once" : "at-least-once"
-  }
-
-  /// For a graph of an earlier process. One whose values cannot be read cannot start, and so repeats nothing.
-  private func hasRepeatableSteps(beside session: SessionContext) -> Bool {
-    let helper: SessionContext = SessionFactory.helper(of: session, output: SilentOutput())
-    let steps: [UnrepeatableStep]? = try? helper.enterFromOutside {
-      try UnrepeatableStep.all(in: record.definition, session: helper)
+    let writers: ReplicaWriters? = (session.site.network as? any PublishingNetwork)?.replicaWriters
+    let hasTwin: Bool = record.definition.replicatedOutputs.contains {
+      writers?.hasTwin(of: name, on: session.site.alias, writing: $0.name) == true
     }
-    return steps?.isEmpty != false
+    let isSaved: Bool = record.settings.hasCheckpoints && record.isSaved
+    return isSaved && !record.callsFunction && !hasTwin ? "exactly-once" : "at-least-once"
   }
 
   /// A running graph is one task of this node.

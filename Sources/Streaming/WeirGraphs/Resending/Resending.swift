@@ -10,20 +10,11 @@ final class Resending {
   /// Rows for one step.
   private struct Batch {
     let step: String
-    let receiver: Receiver
+    let receiver: StepReceiver
     let columns: [Vector]
     /// An edited row has no entry.
     let entries: [DeadLetters.Entry]
   }
-
-  private struct Receiver {
-    let shape: TableSnapshot
-    /// Whether it is a table, which gets nulls in the columns that it has gained.
-    let isTable: Bool
-    let append: ([Vector]) throws -> Void
-  }
-
-  private static let replayPauseNanoseconds: Int64 = 200_000_000
 
   private let run: GraphRun
   private let graph: String
@@ -46,10 +37,8 @@ final class Resending {
   /// Sends the rows of all entries that are owed. An entry that fits no step is skipped, and stays owed.
   /// - Returns: the counts by their names.
   func sendOwedRows() throws -> DictionaryObject {
-    guard let letters else {
-      throw KernelError(.value, "\(graph) has no dead-letter table", hint: "`setDeadLetterTable` gives it one")
-    }
     try perform {
+      guard let letters else { return }
       try requireWrittenRows()
       try letters.read(from: letters.ledger.firstOpen, in: session) { part in
         var owed: [DeadLetters.Entry] = part.filter(\.isOwed)
@@ -58,7 +47,6 @@ final class Resending {
           owed.removeAll { $0.presentStep == step }
         }
       }
-      return counts.failed + counts.skipped == 0
     }
     let values: Vector = try Vector.empty(.long)
     for count in [counts.taken, counts.late, counts.skipped, counts.failed] { try values.append(.long(count)) }
@@ -67,7 +55,7 @@ final class Resending {
   }
 
   private func send(_ entries: [DeadLetters.Entry], to step: String) throws {
-    guard let receiver = try receiver(named: step) else { return counts.skipped += entries.count }
+    guard let receiver = try run.receiver(named: step, in: session) else { return counts.skipped += entries.count }
     let rows: EntryRows = try TrialRun.silently { try EntryRows(entries.map(\.row), like: receiver.shape, in: session) }
     let misfits: Set<Int> = Set(rows.gaps.filter { !$0.isMissing || !receiver.isTable }.map(\.row))
     let fitting: [Int] = entries.indices.filter { !misfits.contains($0) }
@@ -98,7 +86,6 @@ final class Resending {
         try send(batch)
         rowCount += batch.columns[0].count
       }
-      return false
     }
     guard var error = failure.map({ ScriptError($0, at: .none) }) else { return }
     error.hint = "all entries were sent, and the rows that have failed again have new entries"
@@ -112,7 +99,7 @@ final class Resending {
     while let step = rest.first?.step {
       let own: ArraySlice<EntrySelection.Row> = rest.prefix(DeadLetters.batchRowsMax).prefix { $0.step == step }
       rest = rest.dropFirst(own.count)
-      guard let receiver = try receiver(named: step) else {
+      guard let receiver = try run.receiver(named: step, in: session) else {
         throw KernelError(
           .name, "\(graph) has no step \(step)",
           hint: "`getOrcaStreamEngineMeta` lists the present names of its engines"
@@ -134,43 +121,19 @@ final class Resending {
 
   // MARK: Sending
 
-  /// Runs `body` when the table has all entries, and no replay can take their rows.
-  /// - Parameter body: returns whether no row is owed any more.
-  private func perform(_ body: () throws -> Bool) throws {
-    try awaitReplay()
+  /// Runs `body` when the table has all entries.
+  private func perform(_ body: () throws -> Void) throws {
     try commit()
-    try run.replay.resending(in: session) {
-      let isComplete: Bool = try body()
-      try awaitRows()
-      return isComplete
-    }
+    try body()
     try commit()
     try run.saveLedger()
   }
 
-  private func awaitReplay() throws {
-    while letters?.expectsEntries == true {
-      if let defect = run.defect { throw KernelError.value("\(graph) cannot end its replay: \(defect)") }
-      try run.advanceReplay(hub, session.host.clock)
-      guard letters?.expectsEntries == true else { return }
-      if try session.site.network?.sleep(nanoseconds: Self.replayPauseNanoseconds, in: session) != true {
-        session.host.clock.sleep(nanoseconds: Self.replayPauseNanoseconds)
-      }
-      try session.checkCancellation()
-    }
-  }
-
   private func send(_ batch: Batch) throws {
-    guard let letters, let owner = run.owner else {
-      do { try batch.receiver.append(batch.columns) } catch {
-        try session.checkCancellation()
-        failure = failure ?? error
-      }
-      return
+    guard let letters, let owner = run.owner else { return }
+    let (tally, error) = try letters.resend(batch.columns, of: batch.entries, to: batch.step, of: owner, in: hub) {
+      try batch.receiver.append(batch.columns)
     }
-    let (tally, error) = try letters.resend(
-      batch.entries, to: batch.step, of: owner, beside: run.anchor?.value, in: hub
-    ) { try batch.receiver.append(batch.columns) }
     failure = failure ?? error
     // A row may get entries in several branches.
     let failed: Int = min(tally.failedCount, batch.entries.count)
@@ -180,8 +143,7 @@ final class Resending {
     counts.taken += batch.entries.count - failed - late
   }
 
-  /// Writes all results and entries that wait, and stores the ledger. No source has the rows that were sent, so no
-  /// replay would bring them back.
+  /// Writes all results and entries that wait, and stores the ledger.
   private func commit() throws {
     try awaitRows()
     if run.blockedPart != nil { hub.retryWaitingRows() }
@@ -201,19 +163,30 @@ final class Resending {
     guard let part = run.blockedPart else { return }
     throw KernelError(.runtime, "rows wait in \(part)", hint: "call it again when `health` has no `blocked writes`")
   }
+}
 
-  private func receiver(named step: String) throws -> Receiver? {
-    if let writer = run.writers.first(where: { $0.name == step }) {
-      return Receiver(shape: writer.columnShape(), isTable: true) { try writer.append($0) }
+/// A step of a run, as the entries of its dead-letter table name it.
+struct StepReceiver {
+  let shape: TableSnapshot
+  /// Whether it is a table, which gets nulls in the columns that it has gained.
+  let isTable: Bool
+  let append: ([Vector]) throws -> Void
+}
+
+extension GraphRun {
+  func receiver(named step: String, in session: SessionContext) throws -> StepReceiver? {
+    if let writer = writers.first(where: { $0.name == step }) {
+      return StepReceiver(shape: writer.columnShape(), isTable: true) { try writer.append($0) }
     }
-    if let gate = run.gates.first(where: { $0.name == step }) {
-      return Receiver(shape: try gate.target.shape(), isTable: true, append: gate.append)
+    if let gate = gates.first(where: { $0.name == step }) {
+      return StepReceiver(shape: try gate.target.shape(), isTable: true, append: gate.append)
     }
-    guard let engine = run.engines.first(where: { $0.name == step || $0.isJoin && $0.name + "_right" == step }) else {
-      return nil
-    }
+    // Before format 11, the rows without a key had entries of a step before `parallelize`.
+    let names: (Engine) -> [String] = { [$0.name, $0.name + ($0.isJoin ? "_right" : "_keys")] }
+    guard let engine = engines.first(where: { $0.name == step }) ?? engines.first(where: { names($0).contains(step) })
+    else { return nil }
     let side: String = engine.name == step ? "getLeftStream" : "getRightStream"
     let input: EmbeddedValue = engine.isJoin ? try session.apply(side, [engine.value]) : engine.value
-    return Receiver(shape: try input.shape(), isTable: false) { _ = try input.cell.rowTarget?.append($0) }
+    return StepReceiver(shape: try input.shape(), isTable: false) { _ = try input.cell.rowTarget?.append($0) }
   }
 }

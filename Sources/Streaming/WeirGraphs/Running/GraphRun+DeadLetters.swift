@@ -10,7 +10,9 @@ extension GraphRun {
   func renames(
     from former: GraphRecord?, to definition: GraphDefinition, isSubmitted: Bool, in session: SessionContext
   ) throws -> StepRenames {
-    guard let former, let letters = deadLetters, former.hasDeadLetters(in: letters.name) else { return StepRenames() }
+    guard let former, let letters = deadLetters, former.hasDeadLetters(in: letters.name, like: definition) else {
+      return StepRenames()
+    }
     var renames: StepRenames = former.renames
     guard isSubmitted, !letters.log.offsets.isEmpty else { return renames }
     let old: GraphLayout = try GraphLayout(former.definition, in: session)
@@ -46,46 +48,48 @@ extension GraphRun {
     return names
   }
 
-  /// Restores the ledger from its file and from the checkpoint. Without either, the present entries are unknown.
-  func openLedger(of record: GraphRecord, after former: GraphRecord?, in session: SessionContext) throws {
-    guard let letters = deadLetters else { return }
-    let file: LedgerFile = LedgerFile(of: record.name, table: letters.name, at: session.site)
-    do { if former?.hasDeadLetters(in: letters.name) == true { try file.load() } } catch
+  /// Restores the ledger from its file and from a checkpoint. Without either, the present entries are unknown.
+  func readLedger(
+    of record: GraphRecord, after former: GraphRecord?, _ marks: GraphMarks, in session: SessionContext
+  ) throws {
+    guard let letters = deadLetters, let file = letters.file else { return }
+    do { if former?.hasDeadLetters(in: file.table, like: record.definition) == true { try file.load() } } catch
       where ErrorCause.of(error) == .corruption
     {
       session.notify("weir: \(record.name) may not know which rows it owes: \(ScriptError(error, at: .none).text)")
     }
     var ledger: DeadLetterLedger = file.stored ?? DeadLetterLedger(unknownBefore: letters.log.offsets.upperBound)
-    if let saved = replay.savedLedger(of: letters.name) { ledger.merge(saved) }
+    if let saved = marks.ledger(of: file.table) { ledger.merge(saved) }
     letters.log.resume(ledger, record.renames)
-    // On a full disk, the former version of the file will do.
-    do { try file.save(letters.log) } catch  where file.stored != nil && ErrorCause.of(error) == .diskFull {}
-    ledgerFile = file
+  }
+
+  /// Writes the ledger with which the run begins.
+  func saveFirstLedger() throws {
+    if let letters = deadLetters, let file = letters.file {
+      // On a full disk, the former version of the file will do.
+      do { try file.save(letters.log) } catch  where file.stored != nil && ErrorCause.of(error) == .diskFull {}
+    }
+    isLedgerOpen = true
   }
 
   /// Writes the ledger, unless results wait that a crash would lose.
   /// - Precondition: a run with checkpoints has taken one since it has sent entries.
   func saveLedger() throws {
-    guard let letters = deadLetters?.log, anchor != nil || blockedPart == nil else { return }
-    try ledgerFile?.save(letters) { for gate in gates where anchor == nil { try gate.makeDurable() } }
+    guard let letters = deadLetters, anchor != nil || blockedPart == nil else { return }
+    try letters.file?.save(letters.log) { for gate in gates where anchor == nil { try gate.makeDurable() } }
   }
 
   /// Saves the ledger of a run without checkpoints. A failure only makes entries open again.
   func saveLastLedger(_ notify: (String) -> Void) {
-    do { if anchor == nil { try saveLedger() } } catch {
+    do { if anchor == nil, isLedgerOpen { try saveLedger() } } catch {
       notify("weir: entries of \(deadLetters?.name ?? "") may be sent twice: \(ScriptError(error, at: .none).text)")
     }
-  }
-
-  /// Ends the replay of the dead-letter table if the subscriptions have caught up.
-  func advanceReplay(_ hub: StreamHub, _ clock: any Clock) throws {
-    guard try takeCheckpoint(hub, clock) == nil, let owner else { return }
-    if try replay.advance(awaiting: { try hub.awaitLanes(of: owner) }) { try saveLedger() }
   }
 }
 
 extension GraphRecord {
-  func hasDeadLetters(in table: String) -> Bool {
-    definition.steps.contains { $0.method.role == .deadLetters && $0.name == table }
+  /// Whether it has had the dead-letter table of a later definition.
+  func hasDeadLetters(in table: String?, like later: GraphDefinition) -> Bool {
+    table != nil && definition.declaredDeadLetters == later.declaredDeadLetters
   }
 }

@@ -29,9 +29,6 @@ extension GraphRun {
     for part in parts where part.health.lateRowCount > 0 {
       findings.append("lost rows: \(part.health.lateRowCount) dropped in \(part.name)")
     }
-    for filter in keyFilters where filter.droppedRowCount > 0 {
-      findings.append("lost rows: \(filter.droppedRowCount) without a key in \(filter.name)")
-    }
     for part in parts where part.health.isBlocked { findings.append("blocked writes: rows wait in \(part.name)") }
     for part in hub?.retries.waitingParts ?? [] where part.kind == .table && tables.contains(part.name) {
       let finding: String = "blocked writes: rows wait in \(part.name)"

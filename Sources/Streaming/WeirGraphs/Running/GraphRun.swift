@@ -28,11 +28,11 @@ final class GraphRun: @unchecked Sendable {
   }
 
   let variables: GraphVariables = GraphVariables()
-  let replay: GraphReplay = GraphReplay()
-  /// Nil for a graph without a dead-letter table.
-  var deadLetters: (name: String, log: DeadLetters)?
-  /// Nil without that table.
-  var ledgerFile: LedgerFile?
+  /// Those of the restored checkpoint.
+  let marks: GraphMarks = GraphMarks()
+  var deadLetters: DeadLetterTable?
+  /// Whether the file of the ledger belongs to this run.
+  var isLedgerOpen: Bool = false
   var gates: [OutputGate] { owner?.gates ?? [] }
   /// Stops the functions of the graph.
   let cancellation: Cancellation = Cancellation(isLasting: true)
@@ -43,7 +43,6 @@ final class GraphRun: @unchecked Sendable {
   var tables: Set<String> = []
   /// Those of later steps come first.
   var mergers: [CopyMerger] = []
-  var keyFilters: [NullKeyFilter] = []
   /// The timers by the indices of their steps.
   var timers: [Int: GraphTimer] = [:]
   /// The types of the results of each step, such as `[TIMESTAMP,DOUBLE]`.
@@ -51,18 +50,22 @@ final class GraphRun: @unchecked Sendable {
   /// The engine of `SavedVariables`; nil for a run without checkpoints.
   var anchor: Engine?
   private(set) var checkpointTimer: GraphTimer?
-  /// Ends the replay of the dead-letter table. Before that, a new row may be taken for an equal one that has failed.
-  private var replayTimer: GraphTimer?
+  /// Looks at the rows that mergers hold, for which no further round may come.
+  private var mergerTimer: GraphTimer?
   private let history: Mutex<[Checkpoint]> = Mutex([])
   /// The hub of its subscriptions; nil before they exist.
   var hub: StreamHub?
   var owner: PipelineOwner?
   /// The number of written checkpoints when the last one of `checkpoints` ended.
   private let countAtLastCheckpoint: Atomic<Int> = Atomic(0)
+  /// Whether its checkpoints keep their interval, also while it is idle or they are slow.
+  let isIntervalGiven: Atomic<Bool> = Atomic(false)
   private let isOwnerDeleted: Atomic<Bool> = Atomic(false)
 
   private static let checkpointsMax: Int = 1000
-  private static let pauseInReplayMilliseconds: Int = 1000
+  private static let mergerPauseMilliseconds: Int = 100
+  /// By default, checkpoints take at most this part of the time.
+  private static let pausePerCheckpointTime: Int = 20
   private static let patienceMilliseconds: Int = 3000
 
   /// The latest checkpoints of the timer and of `takeOrcaCheckpoint`, oldest first.
@@ -107,20 +110,33 @@ final class GraphRun: @unchecked Sendable {
     for timer in timers.values { try timer.start(at: session.site) }
     let hub: StreamHub = try StreamHub.of(session)
     let clock: any Clock = session.host.clock
-    if anchor != nil, let pause = settings.checkpointPause {
-      checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [weak self] in
-        // The hub and the history report a failure.
-        _ = try? self?.takeCheckpoint(hub, clock)
-      }
-      try checkpointTimer?.start(at: session.site)
+    guard anchor != nil, let pause = settings.checkpointPause, let rounds = owner?.rounds else { return }
+    isIntervalGiven.store(settings.given["interval"] != nil, ordering: .relaxed)
+    checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [weak self] in
+      guard let self, !rounds.dropsFormerResults.load(ordering: .relaxed) else { return }
+      let isGiven: Bool = self.isIntervalGiven.load(ordering: .relaxed)
+      guard isGiven || rounds.journal?.isAheadOfCheckpoint == true else { return }
+      // The hub and the history report a failure.
+      guard (try? self.takeCheckpoint(hub, clock)) != nil, !isGiven, let last = self.checkpoints.last else { return }
+      self.checkpointTimer?.delay(to: max(pause, Self.pausePerCheckpointTime * (last.ended - last.started)))
     }
-    guard let letters = deadLetters?.log, letters.expectsEntries else { return }
-    replayTimer = GraphTimer(graph, every: Self.pauseInReplayMilliseconds, cancellation: Cancellation()) {
+    try checkpointTimer?.start(at: session.site)
+  }
+
+  /// Makes the mergers a part of each round. Called before the first one.
+  func startMergers(of graph: String, in session: SessionContext) throws {
+    guard let rounds = owner?.rounds, !mergers.isEmpty else { return }
+    let hub: StreamHub = try StreamHub.of(session)
+    let timer: GraphTimer = GraphTimer(graph, every: Self.mergerPauseMilliseconds, cancellation: Cancellation()) {
       [weak self] in
-      // The next checkpoint, or the end of the run, makes up for a failure.
-      if (try? self?.advanceReplay(hub, clock)) == nil || !letters.expectsEntries { self?.replayTimer?.pause() }
+      self?.mergerTimer?.pause()
+      hub.advanceReplays()
+      if rounds.passHeldRows() { self?.mergerTimer?.resume() }
     }
-    try replayTimer?.start(at: session.site)
+    mergerTimer = timer
+    rounds.mergers = mergers.reversed()
+    rounds.didHoldRows = { timer.resume() }
+    try timer.start(at: session.site)
   }
 
   /// Takes a checkpoint, waits until it is durable, and adds it to `checkpoints`.
@@ -150,7 +166,12 @@ final class GraphRun: @unchecked Sendable {
   func endTimers(waits: Bool = true) {
     for timer in timers.values { timer.end(waits: waits) }
     checkpointTimer?.end(waits: waits)
-    replayTimer?.end(waits: waits)
+  }
+
+  /// Called when its parts have ended.
+  func release(waits: Bool = true) {
+    mergerTimer?.end(waits: waits)
+    owner?.release()
   }
 
   /// Takes a checkpoint. It waits longer for a slow batch than `end`, which cannot save after it has interrupted one.
@@ -165,6 +186,7 @@ final class GraphRun: @unchecked Sendable {
   func end(in session: SessionContext) throws {
     let site: Site = session.site
     let hub: StreamHub = try StreamHub.of(session)
+    owner?.rounds.isEnding.store(true, ordering: .relaxed)
     endTimers()
     // A function that does not return would keep its subscription from ending.
     let watch: GraphTimer = GraphTimer("stop", every: Self.patienceMilliseconds, cancellation: Cancellation()) {
@@ -176,17 +198,21 @@ final class GraphRun: @unchecked Sendable {
       // Without a checkpoint, no start would deliver the rows that wait behind a buffer.
       let isFlushed: Bool = subscription.isInner && anchor == nil
       watch.resume(every: Self.patienceMilliseconds * (isFlushed ? 20 : 1))
-      for merger in mergers.reversed() where isFlushed { try merger.drain() }
+      for merger in mergers.reversed() where isFlushed { merger.drain() }
       for writer in writers where isFlushed && writer.name == subscription.table { try writer.drain() }
       try hub.endSubscription(subscription.topic(at: site), isFlushed: isFlushed)
     }
-    for merger in mergers.reversed() { try merger.drain() }
+    for merger in mergers.reversed() { merger.drain() }
     try hub.drop(engines.map(\.value), from: EngineBoard.of(session))
     // This has to see the rows that still wait, which the next line discards.
     saveLastLedger(session.notify)
     if let owner { try hub.endWaitingRows(of: owner) }
     for merger in mergers { merger.close() }
     for writer in writers { try writer.close() }
+    release()
+    do { try owner?.rounds.journal?.close() } catch  where ScriptError(error, at: .none).kind == .io {
+      // The journal has reported that, and goes on trying.
+    }
   }
 }
 
@@ -196,6 +222,8 @@ struct GraphSubscription {
   let action: String
   /// The offset at which it begins while it has stored none.
   var firstOffset: Int
+  /// The names in the journal of the subscriptions that it has replaced, latest first.
+  var formerNames: [String] = []
   /// Whether its table is a buffer.
   var isInner: Bool = false
   /// The topic that a Raft group publishes; nil before `resolved`, and for a table of this site alone.

@@ -54,6 +54,9 @@ final class GraphTimer: HeapObject, TextRepresentable, @unchecked Sendable {
     }
   }
 
+  /// Sets the pause after the running action.
+  func delay(to milliseconds: Int) { monitor.withLock { pauseMilliseconds = milliseconds } }
+
   func pause() { monitor.withLock { deadline = nil } }
 
   /// Stops an action that is under way, and waits for the task if `waits` is true.

@@ -1,4 +1,5 @@
 import WeirRuntime
+import WeirStorage
 import WeirStreams
 import WeirTables
 
@@ -12,23 +13,24 @@ import WeirTables
 ///
 /// An engine writes straight to the next one. A fork is a broadcast engine, `parallelize` a dispatch engine, and
 /// `sync` a `CopyMerger` if later steps need the order of time. A table that several steps write to then gets a merger
-/// too. A `TableWriter` writes each replicated table and each table of a database, and the stream tables for whose rows
-/// no checkpoint waits.
+/// too. A `TableWriter` writes each stored table without a queue, and the tables that get rows from no engine.
 final class GraphWiring {
-  private let plan: GraphPlan
-  private let run: GraphRun
+  let plan: GraphPlan
+  let run: GraphRun
   /// The place of the snapshots; nil without checkpoints.
   private var directory: String?
   /// The indices of the steps that the last run had too. Their tables may have gained columns since.
   private let keptSteps: Set<Int>
   private let origin: WarningOrigin
-  private let session: SessionContext
+  let session: SessionContext
   /// For each step and each of its sides, the receivers of its parallel copies.
   private var inlets: [Int: [[EmbeddedValue]]] = [:]
   /// For each parallel step, the mergers before the receivers of its rows.
   private var mergers: [Int: [ObjectIdentifier: CopyMerger]] = [:]
   /// The handlers of the subscriptions of the run.
-  private var handlers: [(route: GraphLayout.Route, value: EmbeddedValue)] = []
+  private(set) var handlers: [(route: GraphLayout.Route, value: EmbeddedValue)] = []
+  /// The functions of the timers that are rounds, by their names.
+  private(set) var timerRounds: [String: ([UInt8]) throws -> Void] = [:]
   /// The tables that did not exist before.
   private(set) var createdTables: [String] = []
   /// The tables that have more columns than the graph writes.
@@ -65,7 +67,7 @@ final class GraphWiring {
   }
 
   /// The words that `name(of:copy:_:)` gets for the engines around a step.
-  private static let suffixes: Set<Substring> = ["keys", "fork", "end"]
+  private static let suffixes: Set<Substring> = ["fork", "end"]
 
   private static func ownName(of step: GraphStep) -> String {
     step.table == nil ? GraphSchema.ownPart(of: step.label) : "table_\(step.number)"
@@ -89,7 +91,6 @@ final class GraphWiring {
     let tables: GraphTables = GraphTables.of(session)
     for (index, step) in steps.enumerated() {
       try step.explaining(of: plan.definition.name) {
-        if step.method.role == .deadLetters { return try openDeadLetters(step) }
         let formerCount: Int? = try planGrowth(at: index, among: formerOutputs)
         guard let name = step.table else { return }
         let isWritten: Bool = !step.inputs.isEmpty
@@ -105,6 +106,8 @@ final class GraphWiring {
         inlets[index] = [[table]]
       }
     }
+    run.deadLetters = try DeadLetterTable(of: plan.definition, in: session) { createdTables.append($0) }
+    run.owner?.deadLetters = run.deadLetters?.log
   }
 
   /// - Returns: the number of columns of an output that has to gain some; nil for any other step.
@@ -131,35 +134,10 @@ final class GraphWiring {
     }
   }
 
-  private func openDeadLetters(_ step: GraphStep) throws {
-    guard let source = StepMethod.all["source"] else { preconditionFailure("there is no method `source`") }
-    var declaration: GraphStep = GraphStep(method: source, name: step.name, arguments: step.arguments)
-    declaration.arguments.append(try GraphArgument("asyncWrite", .bool(false), in: session))
-    if step.arguments.isEmpty {
-      declaration.arguments.append(try GraphArgument("retentionMinutes", .long(7 * 24 * 60), in: session))
-    }
-    let tables: GraphTables = GraphTables.of(session)
-    if try tables.provide(declaration, try DeadLetters.shape(), in: session) { createdTables.append(step.name) }
-    for access in [TableAccess.read, .insert] { try session.shared.require(access, to: step.name) }
-    let table: EmbeddedValue = try tables.table(step.name, in: session)
-    guard table.cell.table?.key == nil, table.cell.table?.isInRaftGroup == false else {
-      throw KernelError.value("the table must have no key, and must not be replicated")
-    }
-    let letters: DeadLetters = DeadLetters(of: plan.definition.name, to: table, in: session)
-    run.deadLetters = (step.name, letters)
-    run.owner?.deadLetters = letters
-  }
-
-  /// Puts an `OutputGate` before a table that needs one.
   private func addGate(of table: EmbeddedValue, named name: String) throws {
-    guard run.owner?.gate(of: table) == nil else { return }
-    let hub: StreamHub = try StreamHub.of(session)
-    let request: @Sendable () -> Void = { [weak run] in
-      if let anchor = run?.anchor { hub.requestCheckpoint(of: anchor.value) }
-    }
-    let gate: OutputGate? = try OutputGate(
-      of: table, named: name, run.deadLetters?.log, requestCheckpoint: directory == nil ? nil : request)
-    if let gate { run.owner?.add(gate) }
+    guard run.owner?.gate(of: table) == nil, let gate = try OutputGate(of: table, named: name, run.deadLetters?.log)
+    else { return }
+    run.owner?.add(gate)
   }
 
   /// Whether a table that the graph writes has rows.
@@ -170,12 +148,7 @@ final class GraphWiring {
   /// Returns the writer of a sink or a buffer in place of its table. Any other receiver stays.
   private func writer(for receiver: EmbeddedValue, of index: Int) throws -> EmbeddedValue {
     let step: GraphStep = steps[index]
-    let isStored: Bool = receiver.cell.segmentedTable != nil || receiver.cell.table?.isOnDisk == true
-    let isDurable: Bool = step.table != nil || isStored || receiver.cell.table?.isInRaftGroup == true
-    let isChecked: Bool = run.owner?.gate(of: receiver) != nil
-    guard isDurable || isChecked, !(receiver.cell.rowTarget is TableWriter), CopyMerger.of(receiver) == nil else {
-      return receiver
-    }
+    guard run.owner?.gate(of: receiver) != nil else { return receiver }
     let name: String = step.table ?? GraphTables.name(of: receiver, in: session)
     // Tables without a name cannot be told apart.
     if let known = run.writers.first(where: { $0.name == name && name != GraphTables.namelessTable }) {
@@ -193,6 +166,24 @@ final class GraphWiring {
   func createEngines(savingIn directory: String?) throws {
     self.directory = directory
     try plan.declare(run.variables)
+    if isMuted { try muteOutputs() } else { try connectOutputs() }
+    try createSteps()
+  }
+
+  private var isMuted: Bool { run.owner?.rounds.isMuted == true }
+
+  /// Gives the sinks and buffers of a graph that only rebuilds states receivers that drop their rows.
+  private func muteOutputs() throws {
+    for (index, step) in steps.enumerated() where [.sink, .buffer].contains(step.method.role) {
+      let name: String = name(of: step, "_end")
+      let shape: TableSnapshot = try plan.inputs(of: step)[0]
+      inlets[index] = [
+        [keep(try UnusedResults().makeEngine(name, input: shape, results: [], to: nil, in: session), name)]
+      ]
+    }
+  }
+
+  private func connectOutputs() throws {
     // Without checkpoints, these offsets are stored after each batch.
     let storesOffsets: Bool = try directory == nil && plan.layout().routes.contains(where: { $0.sourceOffset == -2 })
     for (index, step) in steps.enumerated() where step.table != nil && !step.inputs.isEmpty {
@@ -202,6 +193,9 @@ final class GraphWiring {
       inlets[index] = try inlets[index].map { [[try writer(for: $0[0][0], of: index)]] }
     }
     for table in plan.definition.tables { try mergeWriters(of: table) }
+  }
+
+  private func createSteps() throws {
     run.resultTypes = plan.shapes.map { "[" + ($0?.columns ?? []).map(Table.typeName).joined(separator: ",") + "]" }
     try BuiltColumns().during {
       for (index, step) in steps.enumerated().reversed() where step.table == nil {
@@ -220,11 +214,11 @@ final class GraphWiring {
     guard let directory else { return }
     let name: String = Self.anchorName(of: plan.definition)
     let shape: TableSnapshot = try TableSnapshot(names: ["unused"], columns: [try Vector.empty(.int)])
-    let anchor: EmbeddedValue = try SavedVariables(run.variables, run.replay, of: session)
+    let anchor: EmbeddedValue = try SavedVariables(of: run, session)
       .makeEngine(name, input: shape, results: [], to: nil, savingIn: directory, in: session)
     _ = keep(anchor, name)
     run.anchor = run.engines.last
-    try StreamHub.of(session).unite(run.engines.reversed().map(\.value))
+    run.owner?.rounds.unite(run.engines.reversed().map(\.value), in: try StreamHub.of(session))
   }
 
   /// Puts a merger before a table that several steps write, if a step after the table needs the order of time.
@@ -280,6 +274,7 @@ final class GraphWiring {
     let values: StepValues = plan.values[index]
     let copies: [Int?] = plan.widths[index].map { Array(0..<$0) } ?? [nil]
     switch step.method.role {
+    case .sink where isMuted, .timer where isMuted: break
     case .engine:
       var sides: [[EmbeddedValue]] = step.inputs.map { _ in [] }
       for copy in copies {
@@ -296,7 +291,10 @@ final class GraphWiring {
     case .sink where values["name"]?.cell.function == nil:
       let table: EmbeddedValue = try storedTable(of: index, for: try plan.inputs(of: step)[0])
       try addGate(of: table, named: GraphTables.name(of: table, in: session))
-      let mayRefuse: Bool = table.cell.segmentedTable != nil || table.cell.table?.isInRaftGroup == true
+      // Such a table would make each round wait for the disk.
+      let hasQueue: Bool = table.cell.table?.kind.isStream == true
+      let mayRefuse: Bool =
+        table.cell.rowTarget?.positioned != nil && !hasQueue || table.cell.table?.isInRaftGroup == true
       inlets[index] = [[mayRefuse ? try writer(for: table, of: index) : table]]
     case .map, .udf, .sink: inlets[index] = [try copies.map { try createFunction(step, at: index, copy: $0) }]
     case .parallelize: inlets[index] = [[try createDispatcher(step, at: index, copies: copies)]]
@@ -310,10 +308,7 @@ final class GraphWiring {
     let output: EmbeddedValue? = step.method.role == .sink ? nil : try output(of: index, copy: copy)
     let function: ScriptStep = try ScriptStep(name, plan.values[index], run.variables, in: session)
     function.isResultUsed = output != nil
-    function.undoesSingleRows = run.deadLetters != nil
-    if directory != nil || run.deadLetters != nil, !run.variables.isEmpty {
-      function.undo = VariableUndo(run.variables)
-    }
+    if !run.variables.isEmpty { function.undo = VariableUndo(run.variables) }
     if plan.values[index]["outputColumns"] == nil { function.resultNames = plan.shapes[index]?.names ?? [] }
     if output != nil {
       function.orderRepair = try plan.orderRepair(at: index)
@@ -348,15 +343,7 @@ final class GraphWiring {
     let key: String = try plan.values[index].strings("columnName")[0]
     let outputs: EmbeddedValue = .tuple(try copies.map { try requiredOutput(of: index, copy: $0) })
     let arguments: [EmbeddedValue] = [.text(name(of: step)), try .table(like: shape), .text(key), outputs]
-    let dispatcher: EmbeddedValue = try createAndKeep(name(of: step), of: index) {
-      try session.apply("createStreamDispatchEngine", arguments)
-    }
-    let keys: NullKeyFilter = NullKeyFilter(
-      name(of: step), column: try Table.require(key, in: shape), run.deadLetters?.log)
-    run.keyFilters.append(keys)
-    let filter: EmbeddedValue = try keys.makeEngine(
-      name(of: step, "_keys"), input: shape, results: shape.columns, to: dispatcher, in: session)
-    return keep(filter, name(of: step, "_keys"))
+    return try createAndKeep(name(of: step), of: index) { try session.apply("createStreamDispatchEngine", arguments) }
   }
 
   private func createTimer(_ step: GraphStep, _ values: StepValues) throws -> GraphTimer {
@@ -370,10 +357,23 @@ final class GraphWiring {
     try session.checkArgumentCount(function, arguments.count)
     for argument in arguments { argument.cell.allowConcurrentUse() }
     let variables: GraphVariables = run.variables
-    return GraphTimer(name(of: step), every: seconds * 1000, cancellation: own.cancellation) {
+    let name: String = name(of: step)
+    func call() throws {
+      own.seedForRound()
       _ = try GraphVariables.current.withValue(variables) {
         try own.enterFromOutside { try own.apply(function, arguments) }
       }
+    }
+    // Only through the variables can the function change what the graph computes.
+    guard steps.contains(where: \.method.isVariable), let rounds = run.owner?.rounds else {
+      return GraphTimer(name, every: seconds * 1000, cancellation: own.cancellation, call)
+    }
+    timerRounds[name] = { _ in try call() }
+    return GraphTimer(name, every: seconds * 1000, cancellation: own.cancellation) {
+      // A stop interrupts the function, which leaves no batch incomplete.
+      var outcome: Result<Void, any Error> = .success(())
+      try rounds.run(call: name) { outcome = Result(catching: call) }
+      try outcome.get()
     }
   }
 
@@ -399,10 +399,11 @@ final class GraphWiring {
 
   private func output(of index: Int, copy: Int?) throws -> EmbeddedValue? {
     let all: [EmbeddedValue] = try plan.definition.consumers(of: index).flatMap { consumer in
-      // Only an engine or a writer fills the columns that a table gains.
-      try receivers(consumer, copy: copy).map {
-        if let copy, let merger = try merger(of: index, before: $0, consumer) { return merger.inlet(of: copy) }
-        return steps[index].method.role == .parallelize ? try writer(for: $0, of: consumer.index) : $0
+      try receivers(consumer, copy: copy).map { (own: EmbeddedValue) -> EmbeddedValue in
+        guard let copy, consumer.isSynced else { return own }
+        let receiver: EmbeddedValue = try merger(of: index, before: own, consumer)?.inlet(of: copy) ?? own
+        run.owner?.add(synced: receiver)
+        return receiver
       }
     }
     guard all.count > 1, let shape = plan.shapes[index] else { return all.first }
@@ -454,7 +455,8 @@ final class GraphWiring {
       // A crash may have taken the last rows of the table.
       let start: Int = known.map { min($0, end) } ?? first
       let subscription: GraphSubscription = try GraphSubscription(
-        table: route.table.name, action: route.action, firstOffset: start, isInner: route.isInner
+        table: route.table.name, action: route.action, firstOffset: start,
+        formerNames: resumes ? former.first { $0.isOf(route) }?.formerNames ?? [] : [], isInner: route.isInner
       ).resolved(in: session)
       let stored: Int? = known == nil || isChanged ? nil : try subscription.storedOffset(in: session)
       if let table {
@@ -468,57 +470,48 @@ final class GraphWiring {
     return replayed.sorted()
   }
 
-  /// Lets the outputs recognise the rows that the subscriptions will cause again.
-  /// - Parameters:
-  ///   - rereads: whether a graph without a checkpoint reads earlier rows.
-  ///   - firstHeld: the `firstHeldEntry` of the graph's record.
-  func prepareReplay(resumes: Bool, rereads: Bool, firstHeld: Int) throws {
-    guard !run.gates.isEmpty || run.deadLetters != nil else { return }
-    let destinations: [String] = try plan.layout().destinations.compactMap(\.self)
-    var backlogs: [GraphReplay.Backlog] = []
-    for (subscription, (route, handler)) in zip(run.subscriptions, handlers) {
-      let table: Table? = session.shared.value(subscription.table)?.table
-      let end: Int = table?.endOffset ?? 0
-      let stored: Int? = resumes || route.sourceOffset == -2 ? try subscription.storedOffset(in: session) : nil
-      let next: Int = stored.map { $0 + 1 } ?? max(subscription.firstOffset, 0)
-      backlogs.append(
-        GraphReplay.Backlog(
-          table: subscription.table, action: subscription.action, rowCount: max(end - next, 0),
-          buffer: destinations.contains(subscription.table) ? table : nil, end: end,
-          straightOutput: (CopyMerger.of(handler)?.writer ?? handler.cell.rowTarget as? TableWriter)?.name))
+  /// Subscribes a graph that only rebuilds states.
+  /// - Parameter ends: for some routes, the offset before which they get all rows.
+  func subscribe(upTo ends: [Int: Int]) throws {
+    for (index, route) in try plan.layout().routes.enumerated() where ends[index] != nil {
+      run.subscriptions.append(
+        try GraphSubscription(table: route.table.name, action: route.action, firstOffset: 0).resolved(in: session))
+      handlers.append((route, receivers(route.consumer, copy: nil)[route.copy]))
     }
-    let shared: [String] = destinations.filter { name in
-      destinations.count { $0 == name } > backlogs.count { $0.straightOutput == name }
-    }
-    try run.replay.begin(
-      backlogs, of: run, resumes: resumes, rereads: rereads, sharedOutputs: Set(shared), firstHeld: firstHeld,
-      in: session)
+    try subscribe(at: handlers.map { _ in 0 }, before: ends.sorted { $0.key < $1.key }.map(\.value))
   }
 
-  func subscribe() throws {
+  /// - Parameter offsets: that of each subscription; -2 for the stored one.
+  func subscribe(at offsets: [Int], before ends: [Int]? = nil) throws {
     try StreamHub.of(session).subscribeTogether(run.engines.map(\.value), merging: run.mergers) {
-      try subscribeEach()
+      for index in handlers.indices.reversed() {
+        try subscribe(index, at: offsets[index], before: ends?[index] ?? .max)
+      }
     }
   }
 
-  private func subscribeEach() throws {
-    for (subscription, (route, handler)) in zip(run.subscriptions, handlers).reversed() {
-      try route.table.explaining(of: plan.definition.name) {
-        let isStored: Bool = directory != nil || route.sourceOffset == -2
-        let hasOffset: Bool = try isStored && subscription.storedOffset(in: session) != nil
-        var values: StepValues = StepValues(list: [
-          ("tableName", .text(subscription.table)), ("actionName", .text(subscription.action)),
-          ("handler", handler), ("msgAsTable", EmbeddedValue(.bool(true))),
-          ("offset", EmbeddedValue(.long(hasOffset ? -2 : subscription.firstOffset))),
-          ("persistOffset", EmbeddedValue(.bool(isStored))), ("reconnect", EmbeddedValue(.bool(true))),
-        ])
-        for name in ["batchSize", "throttle", "timeTrigger"] {
-          values[name] = EmbeddedValue(.long(route.settings["subscription." + name]))
-        }
-        let columnCount: Int = try plan.inputs(of: steps[route.consumer.index])[route.consumer.side].columns.count
-        try BuiltColumns(of: subscription.action, count: columnCount).during {
-          try session.forward(values, to: "subscribeTable")
-        }
+  /// Whether a subscription stores its offset.
+  func storesOffset(_ index: Int) -> Bool { !isMuted && (directory != nil || handlers[index].route.sourceOffset == -2) }
+
+  /// The number of the columns that a subscription passes on.
+  func columnCount(_ index: Int) throws -> Int {
+    let consumer: GraphDefinition.Consumer = handlers[index].route.consumer
+    return try plan.inputs(of: steps[consumer.index])[consumer.side].columns.count
+  }
+
+  private func subscribe(_ index: Int, at offset: Int, before end: Int) throws {
+    let (subscription, (route, handler)) = (run.subscriptions[index], handlers[index])
+    try route.table.explaining(of: plan.definition.name) {
+      var values: StepValues = StepValues(list: [
+        ("tableName", .text(subscription.table)), ("actionName", .text(subscription.action)),
+        ("handler", handler), ("msgAsTable", EmbeddedValue(.bool(true))), ("offset", EmbeddedValue(.long(offset))),
+        ("persistOffset", EmbeddedValue(.bool(storesOffset(index)))), ("reconnect", EmbeddedValue(.bool(true))),
+      ])
+      for name in ["batchSize", "throttle", "timeTrigger"] {
+        values[name] = EmbeddedValue(.long(route.settings["subscription." + name]))
+      }
+      try BuiltColumns(of: subscription.action, count: try columnCount(index), endOffset: end).during {
+        try session.forward(values, to: "subscribeTable")
       }
     }
   }

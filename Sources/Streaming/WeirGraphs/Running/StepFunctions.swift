@@ -15,14 +15,11 @@ final class ScriptStep: BatchFunction {
   var isResultUsed: Bool = true
   /// The names of the columns that later steps expect. A result that has them in another order is rearranged.
   var resultNames: [String] = []
-  /// Set where the rows of a batch that fails are passed again.
+  /// Nil in a graph without variables.
   var undo: VariableUndo?
-  /// Whether a single row that fails may come again too, from a dead-letter table.
-  var undoesSingleRows: Bool = false
   var orderRepair: OrderRepair?
   /// One for each receiver that converts the results.
   var checks: [ResultCheck] = []
-  private var isRetrying: Bool = false
 
   init(_ engine: String, _ values: StepValues, _ variables: GraphVariables, in author: SessionContext) throws {
     guard let given = (values["func"] ?? values["name"])?.cell.function else {
@@ -52,6 +49,7 @@ final class ScriptStep: BatchFunction {
       slab[index] = try variables.value(key).cell.copy()
     }
     slab[ownKeys.count] = .table(try Table(names: rows.names, columns: rows.columns.map { $0.sharingHeader() }))
+    session.seedForRound()
     let result: Cell = try GraphVariables.current.withValue(variables) {
       try session.callFromOutside(function, slab.cells, count: ownKeys.count + 1)
     }
@@ -70,14 +68,10 @@ final class ScriptStep: BatchFunction {
     return try Table(names: names, columns: columns).snapshot
   }
 
-  func setRetrying(_ isRetrying: Bool) { self.isRetrying = isRetrying }
-
   func results(for rows: TableSnapshot) throws -> [Vector] {
     guard let undo else { return try orderedResults(for: rows) }
     var columns: [Vector] = []
-    try undo.attempt(savesValues: isRetrying || undoesSingleRows || rows.rowCount > 1) {
-      columns = try orderedResults(for: rows)
-    }
+    try undo.attempt { columns = try orderedResults(for: rows) }
     return columns
   }
 
@@ -101,60 +95,34 @@ final class ScriptStep: BatchFunction {
   }
 }
 
-/// Removes the rows that have no key, before `parallelize` distributes the others.
-final class NullKeyFilter: BatchFunction {
-  let name: String
-  private let column: Int
-  private let deadLetters: DeadLetters?
-  private let droppedCount: Atomic<Int> = Atomic(0)
-
-  init(_ name: String, column: Int, _ deadLetters: DeadLetters?) {
-    self.deadLetters = deadLetters
-    self.name = name
-    self.column = column
-  }
-
-  var droppedRowCount: Int { droppedCount.load(ordering: .relaxed) }
-
-  func results(for rows: TableSnapshot) throws -> [Vector] {
-    let keys: Vector = rows.columns[column]
-    guard keys.hasNull else { return rows.columns }
-    let kept: [Int] = (0..<rows.rowCount).filter { !keys.isNull(at: $0) }
-    droppedCount.add(rows.rowCount - kept.count, ordering: .relaxed)
-    if let deadLetters {
-      var lost: TableSnapshot = rows
-      try lost.keep((0..<rows.rowCount).filter { keys.isNull(at: $0) })
-      try deadLetters.write(
-        try deadLetters.entries(for: lost, of: name + "_keys", .failed, reason: "the row has no key"))
-    }
-    return try rows.columns.map { try $0.gather(kept) }
-  }
-}
-
 /// The receiver of the results of an engine that no step follows.
 final class UnusedResults: BatchFunction {
   func results(for rows: TableSnapshot) -> [Vector] { [] }
 }
 
-/// The member of a graph's pipeline that saves the shared variables, and the marks of its outputs. It gets no rows.
+/// The member of a graph's pipeline that saves the shared variables, and its `GraphMarks`. It gets no rows.
 final class SavedVariables: BatchFunction {
   private let variables: GraphVariables
-  private let replay: GraphReplay
+  private let marks: GraphMarks
+  private let letters: DeadLetterTable?
+  private let rounds: GraphRounds?
   private let session: SessionContext
 
-  init(_ variables: GraphVariables, _ replay: GraphReplay, of author: SessionContext) {
-    self.replay = replay
-    self.variables = variables
+  init(of run: GraphRun, _ author: SessionContext) {
+    marks = run.marks
+    letters = run.deadLetters
+    rounds = run.owner?.rounds
+    variables = run.variables
     session = SessionFactory.helper(of: author, output: author.output)
   }
 
   func results(for rows: TableSnapshot) -> [Vector] { [] }
   func encode() throws -> [Vector] {
-    try session.enterFromOutside { try variables.encode(in: session) } + replay.encode()
+    try session.enterFromOutside { try variables.encode(in: session) } + GraphMarks.encode(rounds?.journal, letters)
   }
   func decode(_ columns: [Vector]) throws {
     try session.enterFromOutside { try variables.decode(columns, in: session) }
-    try replay.decode(Array(columns.dropFirst(1 + (columns.first?.count ?? 0))))
+    try marks.decode(Array(columns.dropFirst(1 + (columns.first?.count ?? 0))))
   }
 }
 

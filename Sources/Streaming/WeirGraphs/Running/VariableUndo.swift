@@ -5,7 +5,7 @@ import WeirTables
 /// Takes back the changes that a failed call has made to the variables of its graph, because the rows of its batch are
 /// then passed to the function again, one by one.
 ///
-///     try undo.attempt(savesValues: true) { try callTheFunction() }
+///     try undo.attempt { try callTheFunction() }
 ///
 /// From its first use of a shared variable, a call keeps the other steps from them, so that it takes back nothing else.
 /// Saving a value copies nothing: a column is copied when the call first changes it.
@@ -22,14 +22,11 @@ final class VariableUndo {
   private var saved: [String: Saved] = [:]
   /// The tables inside the saved values, which a copy of a dictionary or tuple shares, and their rows.
   private var innerTables: [(table: Table, rows: TableSnapshot)] = []
-  private var savesValues: Bool = false
   private var isLocked: Bool = false
 
   init(_ variables: GraphVariables) { self.variables = variables }
 
-  /// - Parameter savesValues: false for a call that will not be repeated.
-  func attempt(savesValues: Bool, _ body: () throws -> Void) throws {
-    self.savesValues = savesValues
+  func attempt(_ body: () throws -> Void) throws {
     defer {
       if !saved.isEmpty { saved = [:] }
       if !innerTables.isEmpty { innerTables = [] }
@@ -50,7 +47,7 @@ final class VariableUndo {
       try variables.callLock.take(waits: true)
       undo.isLocked = true
     }
-    guard undo.savesValues, undo.saved[name] == nil else { return }
+    guard undo.saved[name] == nil else { return }
     let value: EmbeddedValue = try variables.value(name)
     if let entries = value.cell.dictionary {
       undo.saved[name] = .dictionary(keys: try entries.keys, values: try entries.values, isOrdered: entries.isOrdered)

@@ -17,10 +17,8 @@ struct GraphEntry: @unchecked Sendable {
   var failure: String?
   /// A replicated table for which the start of the server has put it off.
   var awaitedTable: String?
-  /// Whether it has no `UnrepeatableStep`; nil until a start has looked.
-  var isRepeatable: Bool?
-  /// Whether the start of the server has met a full disk, so that the graph starts when space returns.
-  var awaitsSpace: Bool = false
+  /// Whether the start of the server has met a full disk or a function that fails, so that it is tried again.
+  var awaitsRetry: Bool = false
 
   var name: String { record.name }
   var isDestroyed: Bool { record.wish == .destroyed }
@@ -150,6 +148,8 @@ final class GraphBoard: SiteService, Sendable {
         record.isSaved = earlier.isSaved
         record.subscriptions = earlier.subscriptions
         record.revision = earlier.revision
+        record.formerEnds = earlier.formerEnds
+        record.hadNoCheckpoints = earlier.hadNoCheckpoints
       }
       let entry: GraphEntry = GraphEntry(
         record: record, author: (Definitions(of: session), SessionFactory(inheriting: session)))
@@ -171,7 +171,7 @@ final class GraphBoard: SiteService, Sendable {
     } catch {
       var failed: GraphEntry = known
       failed.failure = ScriptError(error, at: .none).text
-      failed.awaitsSpace = ErrorCause.of(error) == .diskFull && (occasion == .serverStart || known.awaitsSpace)
+      failed.awaitsRetry = Self.isPassing(error) && (occasion == .serverStart || known.awaitsRetry)
       if !known.isDestroyed { put(failed) }
       throw error
     }
@@ -244,10 +244,14 @@ final class GraphBoard: SiteService, Sendable {
     return ready == nil
   }
 
-  /// Starts a graph of an earlier process. On a full disk, the scheduler of retries does that later.
+  private static func isPassing(_ error: any Error) -> Bool {
+    [.diskFull, GraphRounds.divergenceCause].contains(ErrorCause.of(error))
+  }
+
+  /// Starts a graph of an earlier process. After a passing failure, the scheduler of retries does that later.
   private func startWithServer(_ entry: GraphEntry, for session: SessionContext) throws {
     do { try start(entry, by: .serverStart, for: session, WarningOrigin(session, at: .none)) } catch
-      where ErrorCause.of(error) == .diskFull
+      where Self.isPassing(error)
     {
       let (name, site, sessions) = (entry.name, session.site, SessionFactory(inheriting: session))
       let report: String = "the stream graph \(name) cannot start: \(ScriptError(error, at: .none).text)"
@@ -265,10 +269,10 @@ final class GraphBoard: SiteService, Sendable {
       try session.enterFromOutside {
         try controlling([name]) {
           // A client may have started, stopped or dropped the graph meanwhile.
-          if let entry = entries.withLock({ $0[name] }), entry.awaitsSpace { try startWithServer(entry, for: session) }
+          if let entry = entries.withLock({ $0[name] }), entry.awaitsRetry { try startWithServer(entry, for: session) }
           let entry: GraphEntry? = entries.withLock { $0[name] }
           if entry?.run != nil { retries.noteSuccess(of: part) }
-          if entry?.awaitsSpace != true { retries.cancel(part) }
+          if entry?.awaitsRetry != true { retries.cancel(part) }
         }
       }
     } catch {
@@ -286,7 +290,7 @@ final class GraphBoard: SiteService, Sendable {
     var entry: GraphEntry = known
     entry.record.wish = wish
     entry.failure = nil
-    entry.awaitsSpace = false
+    entry.awaitsRetry = false
     try session.site.databases.home.reserve.freeingSpace { try save(entry, at: session.site) }
     try entry.run?.end(in: session)
     entry.run = nil
@@ -301,7 +305,10 @@ final class GraphBoard: SiteService, Sendable {
     }
     let entry: GraphEntry = try entry(name, for: session)
     let declared: [GraphStep] = entry.record.definition.steps.filter { $0.method.role != .sourceByName }
-    let tables: [String] = withTables ? Set(declared.compactMap(\.declaredTable)).sorted() : []
+    var tables: [String] = withTables ? Set(declared.compactMap(\.declaredTable)).sorted() : []
+    if withTables, let own = try DeadLetterTable.ownTable(of: name, owner: entry.record.owner.name, in: session) {
+      tables.append(own)
+    }
     for table in tables {
       try requireUnused(table, except: name)
       _ = try GraphTables.of(session).checkDrop(of: table, in: session)
@@ -353,6 +360,7 @@ final class GraphBoard: SiteService, Sendable {
   }
 
   func purge(_ name: String, at site: Site) throws {
+    try StreamHub.removeJournal(in: GraphFolder(of: site).journal(of: name), at: site)
     for kind in [GraphFolder.Kind.checkpoint, .letters, .graph] { try GraphFolder(of: site).remove(name, kind) }
     _ = entries.withLock { $0.removeValue(forKey: name) }
     damage.withLock { $0?[name] = nil }
@@ -360,7 +368,7 @@ final class GraphBoard: SiteService, Sendable {
 
   /// The graphs that read or write a table.
   func users(of table: String) -> [GraphEntry] {
-    present.filter { $0.record.definition.tables.contains(table) }
+    present.filter { $0.record.definition.tables.contains(table) || $0.run?.deadLetters?.name == table }
   }
 
   func requireUnused(_ table: String, except graph: String = "") throws {
@@ -390,6 +398,7 @@ final class GraphBoard: SiteService, Sendable {
   /// The hub and the board of engines have ended the parts of the runs.
   func close() -> [ScriptError] {
     for run in all.compactMap(\.run) where !run.cancellation.isRequested { run.saveLastLedger(notify) }
+    for run in all.compactMap(\.run) { run.release(waits: !isInCluster) }
     _ = entries.withLock { exchange(&$0, with: [:]) }
     damage.withLock { $0 = nil }
     return []

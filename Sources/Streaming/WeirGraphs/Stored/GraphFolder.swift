@@ -2,11 +2,12 @@ import WeirHost
 import WeirLog
 import WeirRuntime
 import WeirStorage
+import WeirStreams
 import WeirTables
 
 /// The folder `streamGraphs` of a home. It has a file `NAME.graph` and a folder `NAME.checkpoint` for each graph, and a
 /// file `NAME.table` for each of their tables. The rows are with those of all persisted stream tables. A graph with a
-/// dead-letter table also has the file `NAME.letters`.
+/// dead-letter table also has the file `NAME.letters`, and one with stored results the journal `NAME.rounds`.
 package struct GraphFolder: Sendable {
   enum Kind: String { case graph, table, checkpoint, letters }
 
@@ -21,6 +22,8 @@ package struct GraphFolder: Sendable {
   }
 
   init(of site: Site) { self.init(in: site.settings.directory, on: site.host.disk) }
+
+  func journal(of graph: String) -> String { FilePath.join(directory, graph + JournalFiles.ending) }
 
   func path(_ name: String, _ kind: Kind) -> String { FilePath.join(directory, name + "." + kind.rawValue) }
 

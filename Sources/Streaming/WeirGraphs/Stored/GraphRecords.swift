@@ -63,7 +63,9 @@ struct GraphRecord {
   /// The state that its owner has asked for.
   enum Wish: UInt8 { case running, stopped, destroyed }
 
-  static let mark: FormatMark = "weirgrf3"
+  static let mark: FormatMark = "weirgrf4"
+  /// Has nothing about a journal.
+  private static let thirdMark: FormatMark = "weirgrf3"
   /// Has no `renames`.
   private static let secondMark: FormatMark = "weirgrf2"
   /// Has no `revision` and no `columnCounts`.
@@ -83,9 +85,14 @@ struct GraphRecord {
   var revision: Int = 0
   /// See `GraphPlan.readColumnCounts`.
   var columnCounts: [String: Int] = [:]
-  /// The offset of the first entry in its dead-letter table since it has started empty, or its steps were renamed.
-  var firstHeldEntry: Int = 0
   var renames: StepRenames = StepRenames()
+  /// False until a graph of a format before 11 has started again.
+  var hasPositions: Bool = true
+  /// For such a graph, the offsets of the next rows of its tables at that start, and whether it has had no checkpoints.
+  var formerEnds: [String: Int] = [:]
+  var hadNoCheckpoints: Bool = false
+  /// Whether a sink of its last run was a function.
+  var callsFunction: Bool = false
 
   var name: String { definition.name }
 
@@ -94,7 +101,8 @@ struct GraphRecord {
     owner.encode(into: &encoder)
     encoder.add(name)
     encoder.add(numbers: [
-      created, Int(wish.rawValue), isSaved ? 1 : 0, revision, firstHeldEntry, renames.periods.count,
+      created, Int(wish.rawValue), isSaved ? 1 : 0, revision, 0, renames.periods.count, hasPositions ? 1 : 0,
+      hadNoCheckpoints ? 1 : 0, callsFunction ? 1 : 0,
     ])
     let keys: [String] = settings.given.keys.sorted()
     encoder.add(keys)
@@ -111,24 +119,30 @@ struct GraphRecord {
       encoder.add(steps)
       encoder.add(steps.compactMap { period.names[$0] })
     }
+    for subscription in subscriptions { encoder.add(subscription.formerNames) }
+    let ended: [String] = formerEnds.keys.sorted()
+    encoder.add(ended)
+    encoder.add(numbers: ended.compactMap { formerEnds[$0] })
     encoder.add(arguments: definition.variables)
     for step in definition.steps { encoder.add(step: step) }
     return encoder.bytes
   }
 
   static func read(_ path: String, on disk: any Disk) throws -> GraphRecord {
-    try ManifestFile.read(path, kind: mark, orEarlier: firstMark, secondMark, on: disk) { decoder, _ in
+    try ManifestFile.read(path, kind: mark, orEarlier: firstMark, secondMark, thirdMark, on: disk) { decoder, _ in
       let owner: GraphOwner = try GraphOwner(from: &decoder)
       let name: String = try decoder.text()
       // Each later version has more numbers.
       let given: [Int] = try decoder.numbers()
-      let numbers: [Int] = given + [0, 0, 0]
-      guard (3...6).contains(given.count), let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
+      // The fifth one is unused.
+      let numbers: [Int] = given + Array(repeating: 0, count: 6)
+      guard (3...9).contains(given.count), let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
         throw decoder.next.newer("an unknown state of a stream graph")
       }
       var record: GraphRecord = GraphRecord(
         owner: owner, definition: GraphDefinition(name: name), settings: GraphSettings(), created: numbers[0],
-        wish: wish, isSaved: numbers[2] != 0, revision: numbers[3], firstHeldEntry: numbers[4])
+        wish: wish, isSaved: numbers[2] != 0, revision: numbers[3], hasPositions: numbers[6] != 0,
+        hadNoCheckpoints: numbers[7] != 0, callsFunction: numbers[8] != 0)
       for (key, value) in zip(try decoder.names(), try decoder.numbers()) { record.settings.given[key] = value }
       for (names, offset) in zip(zip(try decoder.names(), try decoder.names()), try decoder.numbers()) {
         record.subscriptions.append(GraphSubscription(table: names.0, action: names.1, firstOffset: offset))
@@ -140,6 +154,10 @@ struct GraphRecord {
         var period: StepRenames.Period = (Int(try decoder.number(Int64.self)), [:])
         for (step, name) in zip(try decoder.names(), try decoder.names()) { period.names[step] = name }
         record.renames.periods.append(period)
+      }
+      if given.count > 6 {
+        for index in record.subscriptions.indices { record.subscriptions[index].formerNames = try decoder.names() }
+        for (table, end) in zip(try decoder.names(), try decoder.numbers()) { record.formerEnds[table] = end }
       }
       record.definition.variables = try decoder.arguments(in: path)
       while !decoder.isAtEnd {

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirStreams
@@ -85,7 +86,7 @@ final class GraphStart {
     }
     entry.run = run
     entry.failure = nil
-    entry.awaitsSpace = false
+    entry.awaitsRetry = false
     return entry
   }
 
@@ -210,6 +211,9 @@ final class GraphStart {
     let change: GraphChange = try GraphChange(
       from: record, savedIn: directory, to: entry.record.definition, plan, in: session)
     change.allowsGap = allowsGap
+    change.rebuildsStates = record.isSaved && entry.record.settings.given["enable"] == nil && !allowsLoss
+    // The steps may fit the former columns of their tables, which the next attempt tries.
+    if !mayAdaptColumns { change.rebuildsStates = false }
     if record.isSaved == isSaved { try change.resume() } else { try change.discardCheckpoint() }
     try change.check(allowsLoss: allowsLoss && mayAdaptColumns, origin)
     guard record.isSaved == isSaved else { return nil }
@@ -218,15 +222,35 @@ final class GraphStart {
   }
 
   /// Returns the directory of the snapshots; nil without checkpoints. That of a changed graph is a new one.
-  private func prepareCheckpoint(for change: GraphChange?) throws -> String? {
+  private func prepareCheckpoint(for change: GraphChange?, _ plan: GraphPlan, _ origin: WarningOrigin) throws -> String?
+  {
     guard isSaved else { return nil }
-    if !resumes { try folder.remove(entry.name, .checkpoint) }
+    if !resumes { try Self.removeCheckpoint(of: entry.name, at: session.site) }
     if resumes { try folder.removeCheckpoints(except: entry.record) }
     if change != nil { entry.record.revision += 1 }
     let directory: String = folder.checkpoint(of: entry.record)
     try onDisk { try folder.disk.makeDurableDirectories(directory) }
-    try change?.writeStates(in: directory)
+    run.owner?.revision.store(entry.record.revision, ordering: .relaxed)
+    guard let change else { return directory }
+    let rebuild: StateRebuild = StateRebuild(of: plan, in: session)
+    var computed: GraphStates?
+    if !change.rebuilt.isEmpty {
+      let marks: GraphMarks = GraphMarks()
+      try marks.decode(change.marks)
+      try run.readLedger(of: entry.record, after: former?.record, marks, in: session)
+      let spare: String = FilePath.join(folder.path(entry.name, .checkpoint), "rebuilt")
+      try onDisk { try folder.disk.makeDirectories(spare) }
+      computed = try rebuild.run(upTo: change.rebuiltRoutes, beside: run.deadLetters?.log, savingIn: spare, origin)
+    }
+    try change.writeStates(in: directory, adding: computed)
+    change.reportRebuild(stepError: rebuild.stepError)
     return directory
+  }
+
+  /// The journal goes first, because it would be wrong for a graph without its checkpoint.
+  private static func removeCheckpoint(of name: String, at site: Site) throws {
+    try StreamHub.removeJournal(in: GraphFolder(of: site).journal(of: name), at: site)
+    try GraphFolder(of: site).remove(name, .checkpoint)
   }
 
   /// Removes the stored offsets whose names change their meaning. The former record gets them first, so that the former
@@ -243,16 +267,23 @@ final class GraphStart {
   private func build(_ plan: GraphPlan, _ origin: WarningOrigin) throws {
     let wiring: GraphWiring = GraphWiring(plan, run, keptSteps: keptSteps(), origin, in: session)
     self.wiring = wiring
+    let layout: GraphLayout = try plan.layout()
+    // DolphinDB promises that a given offset holds at each start.
+    if layout.routes.contains(where: { $0.settings.given["subscription.sourceOffset"] != nil }) {
+      entry.record.settings.given["enable"] = entry.record.settings.given["enable"] ?? 0
+    }
     try wiring.openTables(growing: growingOutputs())
     let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
     if occasion == .submission { try plan.checkUpdates() }
-    try checkSemantics(origin)
     let change: GraphChange? = try planChange(plan, origin)
     guard mayAdaptColumns || !plan.definition.steps.contains(where: plan.ignoresColumns) else {
       throw KernelError.shape("a step of \(entry.name) cannot take the columns that its tables have gained")
     }
     try wiring.growTables()
-    try wiring.createEngines(savingIn: try prepareCheckpoint(for: change))
+    let continued: GraphRecord? = isFresh ? nil : former?.record
+    entry.record.renames = try run.renames(
+      from: continued, to: entry.record.definition, isSubmitted: occasion == .submission, in: session)
+    try wiring.createEngines(savingIn: try prepareCheckpoint(for: change, plan, origin))
     let keepsOffsets: Bool = !isFresh && isSaved == former?.record.isSaved
     let replayed: [String] = try wiring.planSubscriptions(
       after: keepsOffsets ? change?.subscriptions ?? earlier : [], resumes: resumes, isChanged: change != nil)
@@ -267,11 +298,19 @@ final class GraphStart {
         hint: "submit the graph with results for them")
     }
     try requireOwnTopics()
-    if !resumes, !replayed.isEmpty, !isFresh || wiring.hasResults {
+    if isSaved, let continued, !continued.hasPositions {
+      entry.record.formerEnds = wiring.tableEnds()
+      entry.record.hadNoCheckpoints = !continued.isSaved
+    } else if !resumes {
+      entry.record.formerEnds = [:]
+    }
+    if !resumes, entry.record.formerEnds.isEmpty, !replayed.isEmpty, !isFresh || wiring.hasResults {
       try origin.warn(
         .repeatedResults,
         "\(entry.name) has no checkpoint, so it reads \(replayed.joined(separator: " and ")) again, and may repeat results",
-        hint: "submit it with `{\"enable\": true}`, or set `subscription.sourceOffset` to -1")
+        hint: isSaved
+          ? "drop its outputs first, or set `subscription.sourceOffset` to -1"
+          : "submit it with `{\"enable\": true}`, or set `subscription.sourceOffset` to -1")
     }
     if let change { try releaseOffsets(for: change) }
     if !keepsOffsets {
@@ -282,10 +321,8 @@ final class GraphStart {
     entry.record.isSaved = isSaved
     entry.record.subscriptions = run.subscriptions
     entry.record.columnCounts = plan.readColumnCounts
-    entry.record.firstHeldEntry = firstHeldEntry(isChanged: change != nil)
-    let continued: GraphRecord? = isFresh ? nil : former?.record
-    entry.record.renames = try run.renames(
-      from: continued, to: entry.record.definition, isSubmitted: occasion == .submission, in: session)
+    entry.record.hasPositions = true
+    entry.record.callsFunction = layout.destinations.contains(GraphLayout.function)
     hasWrittenRecord = true
     if change == nil {
       try folder.write(entry.record.bytes, entry.name, .graph)
@@ -293,41 +330,80 @@ final class GraphStart {
       try GraphBoard.of(session).save(entry, at: session.site)
       hasCommittedChange = true
     }
-    try run.openLedger(of: entry.record, after: continued, in: session)
-    try wiring.prepareReplay(
-      resumes: resumes, rereads: !resumes && !replayed.isEmpty, firstHeld: entry.record.firstHeldEntry)
-    try wiring.subscribe()
-    try run.startTimers(of: entry.name, entry.record.settings, in: session)
+    try resume(wiring, after: continued, isChanged: change != nil, origin)
     run.tables = Set(entry.record.definition.tables)
     run.hub = try StreamHub.of(session)
   }
 
+  /// Repeats the journal, and lets the subscriptions and timers go on.
+  private func resume(
+    _ wiring: GraphWiring, after continued: GraphRecord?, isChanged: Bool, _ origin: WarningOrigin
+  )
+    throws
+  {
+    guard let owner = run.owner else { return }
+    let hub: StreamHub = try StreamHub.of(session)
+    let stored: [Int] = try wiring.firstOffsets()
+    try run.readLedger(of: entry.record, after: continued, run.marks, in: session)
+    if let continued { try settleEntries(of: continued, readingFrom: stored) }
+    try run.saveFirstLedger()
+    if isSaved {
+      owner.rounds.journal = try PipelineJournal(
+        of: entry.name, in: folder.journal(of: entry.name), after: max(run.marks.round ?? 0, 0), hub)
+      try wiring.dropFormerResults(of: entry.record, from: stored)
+      if continued?.hasPositions == false { try warnOfFormerResults(readingFrom: stored, origin) }
+    }
+    try run.startMergers(of: entry.name, in: session)
+    let offsets: [Int] = try wiring.repeatJournal(of: entry.record, from: stored, isStrict: !isChanged && !allowsLoss)
+    try wiring.subscribe(at: offsets)
+    owner.rounds.open(of: owner, in: hub)
+    try run.startTimers(of: entry.name, entry.record.settings, in: session)
+  }
+
+  /// Ends the debt for the failed rows that come again without a journal.
+  private func settleEntries(of former: GraphRecord, readingFrom offsets: [Int]) throws {
+    guard let letters = run.deadLetters, let name = letters.name else { return }
+    if resumes, run.marks.round == nil, let mark = run.marks[name], let first = mark.first {
+      // The offset of an entry whose row was sure to come again is inverted bit by bit.
+      let earlier: [Int] = mark.filter { $0 < 0 }.map { ~$0 }
+      if former.revision == entry.record.revision {
+        try letters.log.expectEntries(from: first, and: earlier, in: session)
+      } else if !former.hasPositions {
+        letters.log.replaceEntries(from: first, and: earlier)
+      }
+      return
+    }
+    guard !resumes || !former.hasPositions else { return }
+    for (own, offset) in zip(run.subscriptions, offsets) where !own.isInner {
+      guard let table = session.shared.value(own.table)?.table, offset <= 0,
+        try StreamHub.firstAvailableOffset(of: table) == 0
+      else { return }
+    }
+    letters.log.replaceEntries(from: 0)
+  }
+
+  /// Warns if a graph of a format without positions may repeat results that no filter recognises.
+  private func warnOfFormerResults(readingFrom offsets: [Int], _ origin: WarningOrigin) throws {
+    let ends: [String: Int] = entry.record.formerEnds
+    guard zip(run.subscriptions, offsets).contains(where: { max($1, 0) < ends[$0.table] ?? 0 }) else { return }
+    let hasOthers: Bool = run.gates.contains { gate in
+      guard let table = gate.target.cell.table, table.kind.isStream else { return true }
+      return table.key == nil && !entry.record.hadNoCheckpoints
+    }
+    guard hasOthers || entry.record.callsFunction && entry.record.hadNoCheckpoints else { return }
+    try origin.warn(
+      .repeatedResults, "\(entry.name) was stored by an earlier release, and may repeat its last results once",
+      hint: "this start stores the positions that prevent it from now on")
+  }
+
   private func removeFormerCheckpoints() throws {
-    if !isSaved { try folder.remove(entry.name, .checkpoint) }
+    if !isSaved { try Self.removeCheckpoint(of: entry.name, at: session.site) }
     guard isSaved, hasCommittedChange else { return }
     // The former graph cannot come back after this, and the next start tries the removal again.
     do { try folder.removeCheckpoints(except: entry.record) } catch {
       caller.notify(
         "weir: the former checkpoint of \(entry.name) is not removed: \(ScriptError(error, at: .none).text)")
     }
-  }
-
-  /// Warns of the steps that alone keep a submitted graph from being exactly-once.
-  private func checkSemantics(_ origin: WarningOrigin) throws {
-    let definition: GraphDefinition = entry.record.definition
-    guard definition.hasKeyedOutputs else { return }
-    let steps: [UnrepeatableStep] = try UnrepeatableStep.all(in: definition, session: session)
-    entry.isRepeatable = steps.isEmpty
-    guard isSaved, occasion == .submission else { return }
-    for step in steps + UnrepeatableStep.sharedOutputs(of: definition, at: session.site) {
-      try step.warn(in: entry.name, origin)
-    }
-  }
-
-  private func firstHeldEntry(isChanged: Bool) -> Int {
-    guard let letters = run.deadLetters, let end = letters.log.table.cell.table?.endOffset else { return 0 }
-    guard resumes, !isChanged, let record = former?.record, record.hasDeadLetters(in: letters.name) else { return end }
-    return min(record.firstHeldEntry, end)
   }
 
   /// Graphs such as `a.orca_graph.b` and `orca_graph.a_b` name their subscriptions alike, and would share offsets.
@@ -360,7 +436,7 @@ final class GraphStart {
   /// Brings the former graph back, unless the changed one has stored an offset past its first rows.
   /// - Returns: whether it has done so.
   private func revertChange(in cleaner: SessionContext) throws -> Bool {
-    guard let former else { return false }
+    guard let former, run.owner?.rounds.hasOpened != true else { return false }
     for subscription in run.subscriptions {
       if let stored = try subscription.storedOffset(in: cleaner), stored >= subscription.firstOffset { return false }
     }
@@ -372,7 +448,8 @@ final class GraphStart {
 
   /// Removes the checkpoint, the ledger and the offsets of a graph that does not run.
   static func forgetProgress(of name: String, _ subscriptions: [GraphSubscription], in session: SessionContext) throws {
-    for kind in [GraphFolder.Kind.checkpoint, .letters] { try GraphFolder(of: session.site).remove(name, kind) }
+    try removeCheckpoint(of: name, at: session.site)
+    try GraphFolder(of: session.site).remove(name, .letters)
     let hub: StreamHub = try StreamHub.of(session)
     for known in subscriptions { try hub.forgetOffset(of: try known.resolved(in: session).topic(at: session.site)) }
   }

@@ -8,7 +8,7 @@ final class LedgerFile {
   static let mark: FormatMark = "weirled1"
 
   private let graph: String
-  private let table: String
+  let table: String
   private let folder: GraphFolder
   private let lock: RecursiveLock = RecursiveLock()
   /// The ledger that the file has; nil if it has none of this table.

@@ -13,8 +13,11 @@ package final class BuiltColumns: Sendable {
   private let action: String?
   private let count: Int
 
-  /// - Parameter action: the subscription that gets `count` columns.
-  package init(of action: String? = nil, count: Int = .max) {
+  private let endOffset: Int
+
+  /// - Parameter action: the subscription that gets `count` columns, of the rows before `endOffset`.
+  package init(of action: String? = nil, count: Int = .max, endOffset: Int = .max) {
+    self.endOffset = endOffset
     self.action = action
     self.count = count
   }
@@ -22,6 +25,10 @@ package final class BuiltColumns: Sendable {
   package func during(_ body: () throws -> Void) throws { try Self.current.withValue(self, body) }
 
   static var areKept: Bool { current.value != nil }
+
+  static func endOffset(of action: String) -> Int {
+    current.value.flatMap { $0.action == action ? $0.endOffset : nil } ?? .max
+  }
 
   static func count(of action: String) -> Int { current.value.flatMap { $0.action == action ? $0.count : nil } ?? .max }
 }

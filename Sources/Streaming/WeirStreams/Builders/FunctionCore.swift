@@ -9,8 +9,6 @@ package protocol BatchFunction: AnyObject {
   func results(for rows: TableSnapshot) throws -> [Vector]
   func encode() throws -> [Vector]
   func decode(_ columns: [Vector]) throws
-  /// Called before and after the single rows of a batch that has failed.
-  func setRetrying(_ isRetrying: Bool)
   /// Nil unless the function may reorder rows before a step that needs the order of time.
   var orderRepair: OrderRepair? { get }
 }
@@ -18,7 +16,6 @@ package protocol BatchFunction: AnyObject {
 extension BatchFunction {
   package func encode() -> [Vector] { [] }
   package func decode(_ columns: [Vector]) {}
-  package func setRetrying(_ isRetrying: Bool) {}
   package var orderRepair: OrderRepair? { nil }
 
   /// Creates an engine that passes each batch through this function.

@@ -1,125 +1,39 @@
-import Synchronization
 import WeirHost
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
-/// The checks between the steps of a stream graph and one table that they write.
+/// The way from the steps of a stream graph to one table that they write. It marks their batches, and gives the rows
+/// that the table refuses to the dead letters.
 ///
 ///     let fresh: [Vector] = try gate.admit(columns)
 ///     try gate.write(fresh) { try table.append(fresh) }
-///
-/// A keyed stream table knows only the keys in its memory. After a crash, the gate has those of all rows since the
-/// checkpoint, and drops their repeats until the replay has ended.
 package final class OutputGate: @unchecked Sendable {
-  // Unchecked: the constants do not change, and a table is safe for concurrent readers.
+  // Unchecked: only rounds use the marks and the former results, and a table is safe for concurrent readers.
   package let name: String
   package let target: EmbeddedValue
-  /// Nil unless the graph has checkpoints, and the table is a keyed stream table.
-  package let keyedTable: Table?
   let deadLetters: DeadLetters?
+  /// Nil for a table in memory, and for an engine.
+  let marks: ResultMarks?
+  var formerResults: FormerResults?
   private let shape: TableSnapshot
-  /// The indices of the key columns, and then of the time columns of a `latestKeyedStreamTable`.
-  private let places: [Int]
-  private let keyCount: Int
-  /// These columns of the rows that a replay may write again.
-  private let recalled: Mutex<Table?> = Mutex(nil)
-  private let isRecalling: Atomic<Bool> = Atomic(false)
-  private let rowCount: Atomic<Int> = Atomic(0)
-  private let requestCheckpoint: (@Sendable () -> Void)?
+  private let isEngine: Bool
 
-  /// So many rows cause a checkpoint, which bounds the keys that a restart has to hold.
-  private static let rowsPerCheckpoint: Int = 1 << 22
-
-  /// - Parameter requestCheckpoint: nil for a graph without checkpoints.
-  /// - Returns: nil if there is nothing to check.
-  package init?(
-    of target: EmbeddedValue, named name: String, _ deadLetters: DeadLetters?,
-    requestCheckpoint: (@Sendable () -> Void)?
-  ) throws {
-    let table: Table? = target.cell.table
-    let key: TableKey? = requestCheckpoint != nil && table?.kind.isStream == true ? table?.key : nil
-    guard key != nil || deadLetters != nil, let shape = try target.cell.rowTarget?.columnShape() else { return nil }
+  /// - Returns: nil for a value that takes no rows.
+  package init?(of target: EmbeddedValue, named name: String, _ deadLetters: DeadLetters?) throws {
+    guard let shape = try target.cell.rowTarget?.columnShape() else { return nil }
     self.name = name
     self.target = target
     self.deadLetters = deadLetters
     self.shape = shape.naming(try shape.columns.map { try $0.emptyLike(capacity: 0) })
-    self.requestCheckpoint = requestCheckpoint
-    keyedTable = key == nil ? nil : table
-    keyCount = key?.columns.count ?? 0
-    places = try (key.map { $0.columns + $0.timeColumns } ?? []).map { try Table.require($0, in: shape) }
+    isEngine = target.cell.fedEngine != nil
+    let isStored: Bool = target.cell.rowTarget?.positioned != nil || target.cell.table?.isInRaftGroup == true
+    marks = isStored ? ResultMarks(1) : nil
   }
 
-  // MARK: Replay
-
-  /// Adds the keys of the rows at some offsets to those that it drops.
-  /// - Returns: false if retention has removed some of these rows.
-  package func recall(_ offsets: Range<Int>, in session: SessionContext) throws -> Bool {
-    guard let keyedTable else { return true }
-    let names: [String] = places.indices.map { "c\($0)" }
-    let columns: [Vector] = try places.map { try shape.columns[$0].emptyLike(capacity: 0) }
-    let empty: Table = Table(
-      try TableSnapshot(names: names, columns: columns), kind: .keyed, key: TableKey(Array(names.prefix(keyCount))))
-    let known: Table = recalled.withLock { present in
-      present = present ?? empty
-      return present ?? empty
-    }
-    let isComplete: Bool = try keyedTable.readRetainedRows(at: offsets, in: session) { _, rows in
-      try known.append(places.map { rows[$0] })
-    }
-    isRecalling.store(true, ordering: .releasing)
-    return isComplete
-  }
-
-  package func endReplay() {
-    isRecalling.store(false, ordering: .releasing)
-    _ = recalled.withLock { $0.take() }
-  }
-
-  // MARK: Rows
-
-  /// Whether a row may go to the table as scalars, without `admit` and `reject`.
-  func admitsScalars() -> Bool {
-    guard deadLetters == nil, !isRecalling.load(ordering: .acquiring) else { return false }
-    count(1)
-    return true
-  }
-
-  /// Returns the rows that are no repeats of a replay.
-  func admit(_ columns: [Vector]) throws -> [Vector] {
-    guard keyedTable != nil, let total = columns.first?.count else { return columns }
-    var fresh: [Int]?
-    if isRecalling.load(ordering: .acquiring), places.allSatisfy({ $0 < columns.count }) {
-      // The table reports the values that its columns do not take.
-      do { try recalled.withLock { if let known = $0 { fresh = try freshRows(columns, known) } } } catch let error
-        as KernelError where error.kind == .type
-      {}
-    }
-    count(fresh?.count ?? total)
-    guard let fresh, fresh.count < total else { return columns }
-    return try columns.map { try $0.gather(fresh) }
-  }
-
-  private func freshRows(_ columns: [Vector], _ known: Table) throws -> [Int] {
-    let own: [Vector] = try places.map { try StreamEngine.converted(columns[$0], like: shape.columns[$0]) }
-    let found: FixedVector = try known.rowNumbers(ofKeys: Array(own.prefix(keyCount)), for: name)
-    let stored: [Vector] = known.snapshot.columns
-    return (0..<found.count).filter { row in
-      let match: Int = Int(found.pointer(Int32.self)[row])
-      guard match >= 0 else { return true }
-      for index in keyCount..<own.count {
-        let (time, latest) = (own[index].cell(at: row).rawInteger, stored[index].cell(at: match).rawInteger)
-        if time != latest { return time > latest }
-      }
-      return false
-    }
-  }
-
-  private func count(_ added: Int) {
-    guard rowCount.add(added, ordering: .relaxed).newValue >= Self.rowsPerCheckpoint else { return }
-    rowCount.store(0, ordering: .relaxed)
-    requestCheckpoint?()
-  }
+  /// Returns the rows that the table does not have from an earlier format.
+  func admit(_ columns: [Vector]) throws -> [Vector] { try formerResults?.newRows(columns) ?? columns }
 
   /// Writes rows that come from no engine.
   package func append(_ columns: [Vector]) throws {
@@ -131,9 +45,9 @@ package final class OutputGate: @unchecked Sendable {
   func write(_ columns: [Vector], _ append: () throws -> Void) throws {
     var misfits: Misfits?
     do {
-      try PipelineOutputs.write(columns, to: target) {
+      try PipelineOutputs.write(columns, to: target, marks: marks) {
         // An engine has dead letters of its own.
-        guard deadLetters != nil, target.cell.fedEngine == nil else { return try append() }
+        guard deadLetters != nil, !isEngine else { return try append() }
         let own: Misfits = Misfits()
         try own.collecting(append)
         misfits = own

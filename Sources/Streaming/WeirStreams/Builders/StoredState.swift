@@ -41,6 +41,12 @@ package final class StoredState {
   /// The names of the arguments in which an engine differs from the one that has saved this state.
   package func differences(from engine: StateFingerprint) -> [String] { engine.differences(from: fingerprint) }
 
+  /// The functions and arguments that have changed since it was computed, although it still has the right layout.
+  package func edits(in engine: StateFingerprint) -> [String] {
+    let hasRows: Bool = (2..<max(2, start[0].count)).contains { start[0].cell(at: $0).rawInteger > 0 }
+    return hasRows && !columns.isEmpty ? engine.edits(since: fingerprint) : []
+  }
+
   /// Writes it as a snapshot of another engine, which is no member of a checkpoint yet.
   package func write(as engine: String, in directory: String) throws {
     let member: CheckpointRecord.Member = try Self.member(engine, in: directory, on: disk)

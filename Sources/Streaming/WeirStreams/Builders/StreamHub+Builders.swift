@@ -24,12 +24,6 @@ extension StreamHub {
     return try firstOffset(MessageBlock.earliest, of: table, table.snapshot, stored: stored)
   }
 
-  /// Makes engines one pipeline, so that one checkpoint has them all.
-  package func unite(_ engines: [EmbeddedValue]) {
-    let nodes: [PipelineNode] = engines.compactMap { $0.cell.engine?.pipelineNode }
-    monitor.withLock { for node in nodes.dropFirst() { pipelines.tie(nodes[0], to: node) } }
-  }
-
   /// Takes a checkpoint of the pipeline of an engine, and waits for it.
   /// - Returns: its generation.
   /// - Throws: the reason of its failure.
@@ -47,24 +41,6 @@ extension StreamHub {
     }
   }
 
-  /// Begins a checkpoint of the pipeline of an engine, on a thread of its own.
-  package func requestCheckpoint(of engine: EmbeddedValue) {
-    guard let node = engine.cell.engine?.pipelineNode else { return }
-    node.isDue.store(true, ordering: .relaxed)
-    if let run = monitor.withLock({ beginCheckpoint(of: node, for: nil) }) { performInBackground(run) }
-  }
-
-  /// The offset of the next row that a subscription handles; nil if there is no such subscription, or if a step of its
-  /// builder still gets replayed rows.
-  package func nextOffset(ofTable table: String, action: String) -> Int? {
-    monitor.withLock {
-      guard let subscription = actions[table]?[action]?.first,
-        !replays.contains(where: { $0.node.owner === subscription.pipelineNode.owner })
-      else { return nil }
-      return subscription.progress.handled + 1
-    }
-  }
-
   /// Waits until the rows of the calling session have passed the queues of a graph. It does not wait for a worker that
   /// is busy with a slow handler of another subscription.
   /// - Throws: `.interrupted`
@@ -79,20 +55,6 @@ extension StreamHub {
     }
   }
 
-  /// Waits until the lanes of a graph have written the rows that they have now, and those that these cause.
-  /// - Returns: false if one of them takes more than a second.
-  /// - Throws: `.interrupted`
-  package func awaitLanes(of owner: PipelineOwner) throws -> Bool {
-    // A lane is created after those that it writes to.
-    for lane in monitor.withLock({ lanes.filter { $0.pipelineNode.owner === owner } }).reversed() {
-      let mark: Int = monitor.withLock { nextArrival() }
-      let deadline: Int64 = now + Self.patienceNanoseconds
-      try wait(looksAtClock: true) { lane.firstUnfinished > mark || now >= deadline }
-      guard monitor.withLock({ lane.firstUnfinished > mark }) else { return false }
-    }
-    return true
-  }
-
   /// The last error of a subscription: empty if it has had none, and nil if there is no such subscription.
   package func lastError(ofTable table: String, action: String) -> String? {
     monitor.withLock { actions[table]?[action]?.first?.lastErrorText }
@@ -104,6 +66,9 @@ extension StreamHub {
     return engine.lastError.withLock { $0 }
   }
 
+  /// Waits until a subscription has handled its rows.
+  package func flush(topic: String) throws { try flush(topic) }
+
   /// Ends a subscription, if it exists, and keeps its offset.
   /// - Parameter isFlushed: whether its queued rows are handled first.
   package func endSubscription(_ topic: String, isFlushed: Bool) throws {
@@ -111,17 +76,20 @@ extension StreamHub {
     _ = try unsubscribe(topic, because: "its stream graph has stopped")
   }
 
+  /// Removes the journal of a graph that does not run.
+  package static func removeJournal(in directory: String, at site: Site) throws {
+    existing(at: site)?.journals.journal(in: directory)?.abandon()
+    try JournalFiles(directory, on: site.host).remove()
+  }
+
   package func forgetOffset(of topic: String) throws { _ = try removeOffset(of: topic) }
 
   /// Drops engines. No checkpoint has only a part of them.
   package func drop(_ values: [EmbeddedValue], from board: EngineBoard) throws {
     let engines: [StreamEngine] = values.compactMap { $0.cell.engine }
-    // The receivers of dispatch engines take their last rows first.
+    // A timer may be in a round.
     try wait(looksAtClock: true) {
-      for engine in engines where engine.pipelineNode.isStopping {
-        for lane in engine.lanes { lane.cancellation.request() }
-      }
-      return engines.allSatisfy { $0.lanes.allSatisfy(\.isIdle) }
+      engines.allSatisfy { $0.pipelineNode.visitorCount == 0 || $0.pipelineNode.isStopping }
     }
     monitor.withLock { for engine in engines { pipelines.remove(engine.pipelineNode) } }
     for engine in engines where board.own(engine.name) === engine { try board.remove(engine.name) }

@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// The one writer of a table for all steps of a pipeline. It takes their batches at once, and writes them on a thread
@@ -16,7 +17,7 @@ import WeirTables
 /// by the `RetryScheduler`. While too many wait for another writer of the table, it takes no more, which holds the
 /// sources back.
 package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @unchecked Sendable {
-  // Unchecked: the hub's monitor guards `crowded`, and only its thread uses the other variables.
+  // Unchecked: the hub's monitor guards `crowded`, only rounds use `marks`, and only its thread the rest.
   package let name: String
   package let nodeID: String
   /// Whether the table belongs to a database, and so has no subscribers that could tell joined batches.
@@ -31,6 +32,9 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
   private let persistence: TablePersistence?
   private let gate: OutputGate?
   private let author: Principal
+  private let marks: ResultMarks = ResultMarks(2)
+  /// The mark of its last batch outside of a journal. A replicated table applies a batch once, however often it comes.
+  private var ownMark: WriteMark?
   /// The subscriptions whose offsets wait for rows that are not durable.
   private var paused: [SubscriptionProgress] = []
   private var isRefused: Bool = false
@@ -70,6 +74,9 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     persistence = try (table.cell.table ?? PersistenceBoard.of(session).table(name))?.sink as? TablePersistence
     gate = PipelineOwner.builder?.gate(of: table)
     author = session.principal.copy()
+    if table.cell.table?.isInRaftGroup == true {
+      ownMark = WriteMark(writer: hub.journals.makeID(), round: 0, ordinal: 1)
+    }
     lane.pipelineNode.targets = DataflowTargets(of: table.cell, in: session)
     lane.pipelineNode.targets.add(tableNamed: name)
     hub.monitor.withLock {
@@ -99,7 +106,12 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
       if let feeder = PipelineOutputs.member { hub.pipelines.link(feeder, to: lane.pipelineNode) }
       return (hub.isSynchronous, exchange(&crowded, with: []))
     }
-    hub.deliver(try PipelineOutputs.copies(of: try gate?.admit(columns) ?? columns), since: 0, to: lane)
+    let fresh: [Vector] = try gate?.admit(columns) ?? columns
+    let write: WriteRound? = marks.next(fresh)
+    if !fresh[0].isEmpty, try write.map({ try marks.isStored($0, in: lane.target) }) != true {
+      let rows: [Vector] = try PipelineOutputs.copies(of: fresh)
+      hub.deliver([(DispatchLane.Block(columns: rows, start: 0, origin: RowOrigin.current, write: write), lane)])
+    }
     if isSynchronous { PostponedWaits.postpone(awaitRows) }
     for subscription in full { subscription.catchUp() }
     return rowCount
@@ -190,7 +202,11 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
         obstacle = nil
         attempt(writeWaitingRows)
       }
-      do { try node.outputs.keep(block.columns, for: lane.target, unlessFull: obstacle) } catch {
+      // The position of a later batch would make a restart skip the dropped ones.
+      if hasOverflowed, block.write != nil { continue }
+      ownMark?.round += 1
+      let write: WriteRound? = block.write ?? ownMark.map { WriteRound(writing: $0) }
+      do { try node.outputs.keep(block.columns, for: lane.target, as: write, unlessFull: obstacle) } catch {
         hasOverflowed = true
         hub.noteLoss(error, at: node)
       }

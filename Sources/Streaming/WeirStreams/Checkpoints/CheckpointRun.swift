@@ -28,6 +28,8 @@ final class CheckpointRun: @unchecked Sendable {
   /// The subscriptions of `record.offsets`.
   private var sources: [Subscription] = []
   private var written: [PipelineOutputs.Written] = []
+  /// The journals of graphs, with their last rounds.
+  private var journals: [(journal: PipelineJournal, round: Int)] = []
   private var isCopied = false
 
   private static let patienceNanoseconds: Int64 = 10_000_000_000
@@ -96,6 +98,7 @@ final class CheckpointRun: @unchecked Sendable {
 
   private func describe() {
     record.generation = 1 + pipeline.nodes.reduce(0) { max($0, $1.record?.generation ?? 0) }
+    journals = pipeline.rounds.compactMap(\.journal).map { ($0, $0.reach) }
     sources = subscriptions.filter { !$0.isBusy && ($0.hasDurableSource || $0.options.persistsOffset) }
     record.offsets = sources.map {
       CheckpointRecord.Offset(topic: $0.topic, handled: $0.progress.handled, stored: $0.progress.handled)
@@ -135,6 +138,7 @@ final class CheckpointRun: @unchecked Sendable {
     for table in subscriptions.map({ $0.table }) + written.map({ $0.table }) {
       try (table.sink as? TablePersistence)?.makeDurable()
     }
+    for journal in journals.map(\.journal) + subscriptions.compactMap(\.journal) { try journal.settle() }
     for (index, source) in sources.enumerated() {
       if let stored = try source.progress.durableOffset() { record.offsets[index].stored = stored }
     }
@@ -151,6 +155,7 @@ final class CheckpointRun: @unchecked Sendable {
       try SnapshotFile.commit(record, copies.map { ($0.snapshots.file, $0.states) })
     }
     for (source, offset) in zip(sources, record.offsets) { try source.progress.didCommit(offset.handled) }
+    for (journal, round) in journals { journal.pass(round) }
   }
 
   /// Releases the pipeline, and counts the outcome.

@@ -2,6 +2,7 @@ import Synchronization
 import WeirHost
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// An engine, a subscription or a lane in the `DataflowGraph`, and its state as a member of a pipeline.
@@ -15,6 +16,8 @@ final class PipelineNode: @unchecked Sendable {
   /// Nil unless it is a part of a stream graph.
   let owner: PipelineOwner? = PipelineOwner.builder
   let outputs = PipelineOutputs()
+  /// Identifies it in a journal.
+  let key: UInt64
   /// Whether it belongs to a pipeline. It stays set at the end of the site, so that a last batch stores no offset.
   let isMember = Atomic<Bool>(false)
   /// Whether it has asked for a checkpoint that has not been copied yet.
@@ -58,16 +61,25 @@ final class PipelineNode: @unchecked Sendable {
   /// The error by which its pipeline has lost results. No checkpoint follows, so that a restart computes them again.
   var loss: String?
 
-  init(_ hub: StreamHub) {
+  /// - Parameter name: the same in every run.
+  init(_ hub: StreamHub, named name: String) {
     self.hub = hub
+    key = WriteMark.key(name)
     addresses = [identity]
   }
 
   var address: Int { Int(bitPattern: ObjectIdentifier(self)) }
 
+  /// Whether a restart computes a batch again whose function has met a fault of the disk. A graph keeps such rows as
+  /// dead letters instead, and goes on.
+  var replaysFailures: Bool { owner == nil && isMember.load(ordering: .relaxed) }
+
+  /// The journal of its graph or its subscription.
+  var journal: PipelineJournal? { owner?.rounds.journal ?? subscription?.journal }
+
   /// Notes an error of a call. A member keeps or replays the rows that a table has refused, and loses all others.
   func noteFailedRows(_ failure: ScriptError) {
-    guard FailureClass(of: failure).losesRows(inPipeline: isMember.load(ordering: .relaxed)) else { return }
+    guard FailureClass(of: failure).losesRows(inPipeline: replaysFailures) else { return }
     outputs.hasLostRows.store(true, ordering: .relaxed)
   }
 
@@ -75,7 +87,7 @@ final class PipelineNode: @unchecked Sendable {
   var owesRows: Bool { lastInnerArrival.map { subscription?.hasRows(before: $0 + 1) == true } ?? false }
 
   /// Whether a checkpoint keeps the subscription from taking its next step.
-  var isHeld: Bool { pipeline?.hold != nil && !owesRows }
+  var isHeld: Bool { pipeline?.hold != nil && !owesRows || owner?.rounds.holdsSubscriptions == true }
   /// Whether a checkpoint waits for rows of the subscription, which therefore do not wait for a batch.
   var isDraining: Bool { (pipeline?.hold != nil || isFirstCallDue && awaitsFirstCall) && owesRows }
   /// Whether rows of another node wait for the first call of the subscription's function.
@@ -99,15 +111,28 @@ final class Pipeline: @unchecked Sendable {
   /// No interval triggers a checkpoint before this time of the hub.
   var pausedUntil = Int64.min
   private let hasOneEngine: Bool
+  /// Whether the rows of one subscription alone decide its results, so that their positions hold in a replay.
+  let isRepeatable: Bool
+  /// Those of the graphs among its nodes.
+  let rounds: [GraphRounds]
 
   init(_ nodes: [PipelineNode]) {
     self.nodes = nodes
     hasOneEngine = nodes.count(where: { $0.engine != nil }) == 1
+    isRepeatable =
+      nodes.count { $0.subscription != nil } == 1
+      && !nodes.contains { $0.lane != nil || $0.engine?.usesClock == true || $0.engine?.engineKind.isJoin == true }
+    var all: [GraphRounds] = []
+    for case let own? in nodes.map(\.owner?.rounds) where !all.contains(where: { $0 === own }) { all.append(own) }
+    rounds = all
   }
 
   var isDue: Bool { nodes.contains { $0.isDue.load(ordering: .relaxed) } }
   var mayReplay: Bool { nodes.contains { $0.subscription?.hasDurableSource == true } }
-  var hasUnstoredOffsets: Bool { nodes.contains { $0.subscription?.progress.awaitsCheckpoint == true } }
+  var hasUnstoredOffsets: Bool {
+    nodes.contains { $0.subscription?.progress.awaitsCheckpoint == true }
+      || rounds.contains { $0.journal?.isAheadOfCheckpoint == true }
+  }
 
   /// Whether no row is between two nodes, and no earlier checkpoint is being written.
   var isAtRest: Bool {

@@ -17,8 +17,8 @@ final class PipelineOutputs: @unchecked Sendable {
     let target: EmbeddedValue
     var columns: [Vector]
     let author: Principal?
-    /// Nil unless a graph writes it to a replicated table.
-    let write: RetriedWrite?
+    /// Has the mark of the batch; nil for none.
+    let write: WriteRound?
 
     /// Whether one append may have the rows of both. Nobody subscribes to a table of a database.
     func joins(_ next: Batch) -> Bool {
@@ -44,6 +44,9 @@ final class PipelineOutputs: @unchecked Sendable {
   private let hasForgottenKeys = Atomic<Bool>(false)
   private let written = Mutex<[Written]>([])
   private let failure = Mutex<ScriptError?>(nil)
+  private let hasFailure = Atomic<Bool>(false)
+  /// For the results of a node outside of graphs.
+  private var marks: ResultMarks?
 
   /// The node of the task, if it belongs to a pipeline.
   static var member: PipelineNode? {
@@ -55,26 +58,37 @@ final class PipelineOutputs: @unchecked Sendable {
     PipelineNode.current.value.flatMap { $0.owner != nil || $0.isMember.load(ordering: .relaxed) ? $0 : nil }
   }
 
-  /// Calls `append`, which appends `columns` to `target`.
+  /// Calls `append`, which appends `columns` to `target`, unless the table has them from an earlier run.
+  /// - Parameter given: those of a graph for this table.
   @inline(never)
-  static func write(_ columns: [Vector], to target: EmbeddedValue, _ append: () throws -> Void) throws {
-    guard let node = keeper, target.cell.fedEngine == nil, !(target.cell.rowTarget is any NamedEngine) else {
-      return try append()
-    }
+  static func write(
+    _ columns: [Vector], to target: EmbeddedValue, marks given: ResultMarks? = nil, _ append: () throws -> Void
+  ) throws {
+    guard let own = keeper, given != nil || target.cell.fedEngine == nil && !(target.cell.rowTarget is any NamedEngine)
+    else { return try append() }
+    if let earlier = given?.keeper, !earlier.outputs.isRefused.load(ordering: .relaxed) { given?.keeper = nil }
+    let node: PipelineNode = given?.keeper ?? own
     let outputs: PipelineOutputs = node.outputs
     if let table = target.cell.table, table.isReplicated { outputs.noteWrite(to: table, at: table.endOffset) }
     try outputs.lock.hold {
+      if own.owner == nil, outputs.marks == nil { outputs.marks = ResultMarks(own.key) }
+      let marks: ResultMarks? = given ?? outputs.marks
+      let write: WriteRound? = marks?.next(columns)
+      if let write, try marks?.isStored(write, in: target) == true { return }
       do {
         try outputs.retry(only: target)
-        try append()
+        if let write { try WriteRound.current.withValue(write, append) } else { try append() }
       } catch  where FailureClass(of: error, writing: target) == .passing {
         // The pipeline's own group refuses rows while its leader changes, which is no failure.
         let lease: (any GroupLease)? = node.hub.monitor.withLock { node.pipeline?.lease }
         let isOwn: Bool = target.cell.table.flatMap { lease?.replicates($0) } == true
-        if !isOwn { outputs.postpone(ScriptError(error, at: .none)) }
+        if !isOwn { own.outputs.postpone(ScriptError(error, at: .none)) }
         outputs.isRefused.store(true, ordering: .relaxed)
+        given?.keeper = node
         let (batch, reason) = (try copies(of: columns), ScriptError(error, at: .none))
-        do { try outputs.keep(batch, for: target, unlessFull: reason) } catch { node.hub.noteLoss(error, at: node) }
+        do { try outputs.keep(batch, for: target, as: write, unlessFull: reason) } catch {
+          node.hub.noteLoss(error, at: node)
+        }
         outputs.waitingHub = node.hub
         node.hub.noteRefusal(reason, of: node, by: target, isExpected: isOwn || reason.cause == .writeConflict)
       }
@@ -96,14 +110,16 @@ final class PipelineOutputs: @unchecked Sendable {
   /// Adds rows to those that `retry` writes.
   /// - Parameter obstacle: the reason why the earlier rows wait; nil if they have not been refused.
   /// - Throws: that reason, if too many rows wait.
-  func keep(_ columns: [Vector], for target: EmbeddedValue, unlessFull obstacle: ScriptError?) throws {
+  func keep(
+    _ columns: [Vector], for target: EmbeddedValue, as write: WriteRound?, unlessFull obstacle: ScriptError?
+  )
+    throws
+  {
     try lock.hold {
       if let obstacle, refusedRowCount >= Self.refusedRowsMax {
         hasLostRows.store(true, ordering: .relaxed)
         throw obstacle
       }
-      let graph: PipelineOwner? = target.cell.table?.isInRaftGroup == true ? PipelineOwner.ofTask : nil
-      let write: RetriedWrite? = graph.map { RetriedWrite(of: $0) }
       refused.append(Batch(target: target, columns: columns, author: Principal.current?.copy(), write: write))
       refusedRowCount += columns.first?.count ?? 0
     }
@@ -122,6 +138,7 @@ final class PipelineOutputs: @unchecked Sendable {
         let first: Batch = refused[start]
         let end: Int =
           singleCount > 0 ? start + 1 : start + 1 + refused[(start + 1)...].prefix(while: first.joins).count
+        let last: Batch = refused[end - 1]
         var lost: [(columns: [Vector], error: ScriptError)] = []
         do {
           lost = try append(refused[start..<end]).map { ($0.columns, ScriptError($0.error, at: .none)) }
@@ -143,7 +160,7 @@ final class PipelineOutputs: @unchecked Sendable {
         for (columns, error) in lost {
           hasLostRows.store(true, ordering: .relaxed)
           postpone(error)
-          try reject(columns, of: first, reason: error.text)
+          try reject(columns, of: last, reason: error.text)
         }
       }
       guard refused.isEmpty else { return }
@@ -157,7 +174,14 @@ final class PipelineOutputs: @unchecked Sendable {
     guard let gate = PipelineOwner.ofTask?.gate(of: batch.target), let letters = gate.deadLetters,
       let entries = try gate.entries(for: columns, reason: reason)
     else { return }
-    refused.append(Batch(target: letters.table, columns: entries, author: batch.author, write: nil))
+    let write: WriteRound? = batch.write?.given.map { given in
+      var mark: WriteMark = given.mark
+      mark.writer ^= WriteMark.key(gate.name)
+      return WriteRound(writing: mark, of: batch.write)
+    }
+    let table: EmbeddedValue = try letters.tableForEntries()
+    if let write, try ResultMarks(0).isStored(write, in: table) { return }
+    refused.append(Batch(target: table, columns: entries, author: batch.author, write: write))
     refusedRowCount += entries[0].count
   }
 
@@ -179,7 +203,7 @@ final class PipelineOutputs: @unchecked Sendable {
     if let stream = first.target.cell.table, stream.isReplicated, Self.member?.outputs === self {
       noteWrite(to: stream, at: stream.endOffset)
     }
-    let attempt: () throws -> Void = { if let write = first.write { try write.attempt(append) } else { try append() } }
+    let attempt: () throws -> Void = { try WriteRound.acting(in: batches.last?.write, append) }
     if let author = first.author { try author.acting(attempt) } else { try attempt() }
     return misfits.groups
   }
@@ -197,8 +221,15 @@ final class PipelineOutputs: @unchecked Sendable {
   /// Leaves the waiting rows to the next write or checkpoint, if one comes.
   func endAttempts() throws { try lock.hold { waitingHub.take()?.endRefusal(of: self, isWritten: false) } }
 
-  func postpone(_ error: ScriptError) { failure.withLock { $0 = error } }
-  func takeFailure() -> ScriptError? { failure.withLock { $0.take() } }
+  func postpone(_ error: ScriptError) {
+    failure.withLock { $0 = error }
+    hasFailure.store(true, ordering: .releasing)
+  }
+
+  func takeFailure() -> ScriptError? {
+    guard hasFailure.load(ordering: .relaxed), hasFailure.exchange(false, ordering: .acquiring) else { return nil }
+    return failure.withLock { $0.take() }
+  }
 
   func noteWrite(to table: Table, at offset: Int) {
     written.withLock { all in if !all.contains(where: { $0.table === table }) { all.append((table, offset)) } }

@@ -13,24 +13,18 @@ extension StreamEngine {
     guard let (counts, changed, edits) = restored else { return }
     if counts.count == rowCounts.count { rowCounts = counts }
     resumeTimers()
-    if !edits.isEmpty {
-      try warnOfResumedState(
-        .editedState, "resumes a state that was computed with another \(edits.joined(separator: " and "))",
-        hint: "its next results mix both meanings; give the engine a new name to start it empty")
+    let hint = "restore the former definition, or remove the snapshot from \(snapshots.directory) and replay the input"
+    if !changed.isEmpty {
+      let names: String = changed.map { "`\($0)`" }.joined(separator: ", ")
+      throw KernelError(
+        refusing: .changedState, "the snapshot of the engine `\(name)` was taken with another \(names)", spelling: hint)
     }
-    guard !changed.isEmpty else { return }
-    let names: String = changed.map { "`\($0)`" }.joined(separator: ", ")
-    let predicate = "resumes a snapshot that was taken with another \(names), so its next results may be wrong"
-    let hint = "restore the former arguments, or remove the snapshot from \(snapshots.directory) and replay the input"
-    try warnOfResumedState(.changedState, predicate, hint: hint)
-  }
-
-  private func warnOfResumedState(_ warning: Warning, _ predicate: String, hint: String) throws {
-    // Only the call that creates an engine can fail at once.
-    guard pipelineNode.hub.monitor.withLock({ pipelineNode.isInGraph }) else {
-      return try origin.warn(warning, "the engine `\(name)` \(predicate)", hint: hint)
-    }
-    warn(warning, predicate, hint: hint)
+    // A graph has compared its steps with their states when it was submitted.
+    guard !edits.isEmpty, pipelineNode.owner == nil else { return }
+    throw KernelError(
+      refusing: .editedState,
+      "the snapshot of the engine `\(name)` was computed with another \(edits.joined(separator: " and "))",
+      spelling: hint)
   }
 
   /// Starts the timers of restored states. They wait at least a second, so that the script can connect the output.

@@ -1,6 +1,7 @@
 import WeirHost
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 // The events at which checkpoints begin, and the waits for them.
@@ -9,6 +10,7 @@ extension StreamHub {
   /// - Precondition: called under the monitor.
   func beginCheckpoint(of node: PipelineNode, for origin: RowOrigin?) -> CheckpointRun? {
     guard let pipeline = node.pipeline, pipeline.hold == nil, pipeline.isDue else { return nil }
+    guard pipeline.rounds.allSatisfy(\.mayCheckpoint) else { return nil }
     return now >= pipeline.pausedUntil || pipeline.isAtRest ? CheckpointRun(pipeline, for: origin) : nil
   }
 
@@ -56,12 +58,17 @@ extension StreamHub {
   ///   - storesOffsets: whether an offset that is not stored yet makes a checkpoint due.
   /// - Throws: `.interrupted`
   func awaitCheckpoints(of node: PipelineNode? = nil, storesOffsets: Bool = false) throws {
+    if storesOffsets, !Self.isInsideNode { try settleJournals(of: node) }
     guard pipelines.isInUse.load(ordering: .relaxed) else { return }
     releaseOffsets()
     if !Self.isInsideNode { try wait(looksAtClock: false) { pipelines.releaserCount == 0 } }
     let runs: [CheckpointRun] = monitor.withLock {
       (node.map { [$0] } ?? pipelines.nodes).compactMap { member in
         guard let pipeline = member.pipeline, node != nil || pipeline.nodes[0] === member else { return nil }
+        // The site ends, and a timer would come after its last checkpoint.
+        for rounds in pipeline.rounds where storesOffsets && node == nil {
+          rounds.isEnding.store(true, ordering: .relaxed)
+        }
         if storesOffsets, pipeline.hasUnstoredOffsets {
           for other in pipeline.nodes { other.isDue.store(true, ordering: .relaxed) }
         }
@@ -79,10 +86,31 @@ extension StreamHub {
     }
   }
 
-  /// Stops the checkpoints of a pipeline whose results are lost.
+  /// Has subscriptions store the offsets that wait for the sync of their results.
+  /// - Parameter node: nil for all.
+  /// - Throws: `.interrupted`
+  func settleJournals(of node: PipelineNode?) throws {
+    let all: [Subscription?] = monitor.withLock { node.map { [$0.subscription] } ?? subscriptions }
+    for journal in all.compactMap({ $0?.journal }) { try journal.settleIfPossible() }
+  }
+
+  /// Stops the checkpoints of a pipeline whose results are lost. A graph then does no more rounds. A subscription
+  /// marks no more results, because their positions would make a restart skip the lost ones.
   func noteLoss(_ error: any Error, at node: PipelineNode) {
     let text: String = ScriptError(error, at: .none).text
-    monitor.withLock { for member in node.pipeline?.nodes ?? [] where member.engine != nil { member.loss = text } }
+    let isInterrupted: Bool = FailureClass(of: error) == .stop(.interruption)
+    let sources: [Subscription] = monitor.withLock {
+      for member in node.pipeline?.nodes ?? [] where member.engine != nil { member.loss = text }
+      for rounds in node.pipeline?.rounds ?? []
+      where rounds === node.owner?.rounds || node.owner == nil && isInterrupted {
+        rounds.isBroken.store(true, ordering: .relaxed)
+      }
+      return node.pipeline?.nodes.compactMap(\.subscription) ?? []
+    }
+    // An interrupted batch is the last one.
+    for journal in sources.compactMap(\.journal) where !isInterrupted {
+      journal.isDisabled.store(true, ordering: .relaxed)
+    }
   }
 
   /// Keeps the last checkpoint, if a restart can replay the batch. Otherwise that would only lose the later states.
@@ -94,34 +122,34 @@ extension StreamHub {
 
   /// Runs a call of an engine as a part of its pipeline, and then a checkpoint that has become due.
   @inline(never)
-  func visit(_ node: PipelineNode, _ body: () throws -> Void) throws {
+  func visit(_ node: PipelineNode, waits: Bool = true, _ body: () throws -> Void) throws {
     let feeder: PipelineNode? = PipelineNode.current.value
-    let isEntry: Bool = !Self.isInsideNode
+    let isEntry: Bool = waits && !Self.isInsideNode
+    var isRepeatable: Bool = true
     if let feeder, node.lastFeeder.load(ordering: .relaxed) == feeder.address, !node.isMember.load(ordering: .relaxed) {
       return try PipelineNode.current.withValue(node, body)
     }
     try wait(looksAtClock: true) {
       if let feeder { pipelines.link(feeder, to: node) }
       if isEntry, let hold = node.pipeline?.hold, now < hold.deadline { return false }
+      isRepeatable = node.owner != nil || node.pipeline?.isRepeatable != false
       node.visitorCount += 1
       node.pipeline?.visitCount += 1
       return true
     }
     var failure: (any Error)?
-    do { try PipelineNode.current.withValue(node, body) } catch {
+    do {
+      try PipelineNode.current.withValue(node) { try isRepeatable ? body() : WriteRound.acting(in: nil, body) }
+    } catch {
       failure = error
-      if FailureClass(of: error) == .stop(.storage) { noteIncompleteBatch(error, at: node) }
-    }
-    if failure != nil, feeder == nil, node.owner?.deadLetters != nil, RowOrigin.current != nil {
-      // No source has these rows. The end of a replay would settle their entries, unless a checkpoint has passed them.
-      node.isDue.store(true, ordering: .relaxed)
+      if FailureClass(of: error) == .stop(.storage), node.owner == nil { noteIncompleteBatch(error, at: node) }
     }
     var checked: Pipeline?
     let run: CheckpointRun? = monitor.withLock {
       node.visitorCount -= 1
       guard let pipeline = node.pipeline else { return nil }
       if pipeline.hold != nil { monitor.wakeAll() }
-      if pipeline.visitCount <= 64 || pipeline.visitCount % 256 == 0 { checked = pipeline }
+      if node.owner == nil, pipeline.visitCount <= 64 || pipeline.visitCount % 256 == 0 { checked = pipeline }
       guard feeder == nil || failure == nil && pipeline.isDue && pipeline.isAtRest else { return nil }
       return beginCheckpoint(of: node, for: RowOrigin.current)
     }
@@ -248,5 +276,8 @@ extension StreamHub {
     }
   }
 
-  package func release(_ check: LeakCheck) { closePipelines() }
+  package func release(_ check: LeakCheck) {
+    closePipelines()
+    journals.abandonAll()
+  }
 }

@@ -37,7 +37,9 @@ extension StreamHub {
       if restored.contains(where: { $0.generation > generation && (generation == 0 || $0.hasMember(engine.name)) }) {
         if engine.isSaved { findings.append("has no state in the checkpoint from which its pipeline resumes") }
       }
-      for member in node.record?.members ?? [] where !nodes.contains(where: { $0.engine?.name == member.name }) {
+      // A graph reports the steps that a change has removed.
+      for member in node.owner == nil ? node.record?.members ?? [] : []
+      where !nodes.contains(where: { $0.engine?.name == member.name }) {
         findings.append("resumes without the engine `\(member.name)` of its checkpoint")
       }
       for offset in node.record?.offsets ?? [] where engine.snapshots != nil {
@@ -64,13 +66,15 @@ extension StreamHub {
   func checkOutputs(of pipeline: Pipeline) {
     guard let engine = monitor.withLock({ pipeline.nodes.compactMap { $0.engine }.first { $0.snapshots != nil } })
     else { return }
-    // The outputs of a graph have an `OutputGate`.
+    let hasJournal: Bool = monitor.withLock { pipeline.nodes.contains { $0.journal != nil } }
+    guard !(hasJournal && pipeline.isRepeatable) else { return }
     if pipeline.nodes.count(where: { $0.owner == nil && $0.outputs.checkKeys() }) > 0 {
       engine.warn(
         .repeatedResults, "has a keyed output that holds fewer rows in memory than a restart may repeat",
         hint: "raise the `cacheSize` and `preCache` of the table, or lower `snapshotIntervalInMsgCount`")
     }
-    for (table, _) in pipeline.nodes.flatMap({ $0.outputs.writtenTables }) where table.key == nil {
+    for (table, _) in pipeline.nodes.flatMap({ $0.owner == nil ? $0.outputs.writtenTables : [] }) where table.key == nil
+    {
       guard let name = monitor.withLock({ nameAsSource(of: table) }) else { continue }
       engine.warn(
         .repeatedResults, "may repeat rows of `\(name)` after a restart, which the next pipeline would count twice",

@@ -1,7 +1,9 @@
 import Synchronization
 import WeirHost
+import WeirLog
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 // Sends the rows of entries to their steps again, and notes that in the ledger.
@@ -45,18 +47,35 @@ extension DeadLetters {
     try progress.passFailedBatches()
   }
 
+  /// The name of the rounds of `resend`. No step has it.
+  package static let resendingRound: String = " resending"
+
+  /// Repeats such a round.
+  /// - Parameter append: gives a step its rows.
+  package func repeatResending(_ bytes: [UInt8], _ append: (_ step: String, [Vector]) throws -> Void) throws {
+    guard !bytes.isEmpty else { return }
+    try bytes.withUnsafeBytes { bytes in
+      var decoder: ByteDecoder = ByteDecoder(bytes, at: FilePlace("the journal of a stream graph"))
+      let step: String = try decoder.text()
+      var offsets: [Int] = []
+      for _ in 0..<(try decoder.count()) { offsets.append(try decoder.count()) }
+      state.withLock { own in for offset in offsets where !own.ledger[offset].isSettled { own.ledger[offset] = .taken }
+      }
+      try append(step, try SnapshotFile.columns(from: &decoder))
+    }
+  }
+
   /// Gives a step the rows of some entries, and waits until they have passed the graph. A checkpoint has either the
   /// states with these rows and the ledger with these entries, or neither.
   /// - Parameters:
-  ///   - anchor: an engine of the graph's pipeline; nil without checkpoints.
   ///   - append: gives the step the rows.
   /// - Returns: the new entries, and the error of a step.
   /// - Throws: an error after which the rows have no entries. The given ones then stay open.
   package func resend(
-    _ entries: [Entry], to step: String, of owner: PipelineOwner, beside anchor: EmbeddedValue?, in hub: StreamHub,
+    _ columns: [Vector], of entries: [Entry], to step: String, of owner: PipelineOwner, in hub: StreamHub,
     _ append: () throws -> Void
   ) throws -> (tally: Tally, failure: (any Error)?) {
-    let node: PipelineNode? = anchor?.cell.engine?.pipelineNode
+    let node: PipelineNode? = owner.rounds.anchor
     let empty: Tally = Tally(of: step)
     state.withLock { $0.tally = empty }
     defer { state.withLock { $0.tally = nil } }
@@ -74,7 +93,14 @@ extension DeadLetters {
       state.withLock { own in for entry in entries { own.ledger[entry.offset] = .taken } }
       isTaken = true
     }
-    do { if let node { try hub.visit(node, send) } else { try send() } } catch  where isTaken {
+    func bytes() throws -> [UInt8] {
+      var encoder: ByteEncoder = ByteEncoder()
+      encoder.add(step)
+      encoder.add(UInt64(entries.count))
+      for entry in entries { encoder.add(UInt64(entry.offset)) }
+      return try SnapshotFile.encodedIfStorable(columns).map { encoder.bytes + $0 } ?? []
+    }
+    do { try owner.rounds.run(call: Self.resendingRound, with: bytes, send) } catch  where isTaken {
       failure = failure ?? error
     }
     try hub.awaitRows(in: owner)

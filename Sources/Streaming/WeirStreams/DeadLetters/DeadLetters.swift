@@ -1,16 +1,19 @@
 import Synchronization
 import WeirHost
+import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// Writes the failed and late rows of a stream graph to a persisted stream table, one entry for each row.
 ///
-///     let letters = DeadLetters(of: "orca_graph.bars", to: table, in: session)
+///     let letters = DeadLetters(of: "orca_graph.bars", to: nil, in: session) { try createTable() }
 ///     try letters.write(try letters.entries(for: rows, of: "bars_map_1", .failed, reason: "no zero"))
 ///
 /// A checkpoint syncs the table like any other output, and has the `DeadLetterLedger`. The graph *owes* the row of each
 /// open entry of the kind `failed`.
-package final class DeadLetters: Sendable {
+package final class DeadLetters: @unchecked Sendable {
+  // Unchecked: `writing` guards `marks`, and a table is safe for concurrent readers.
   package enum Kind: String, Sendable {
     /// An input row that a step has failed on, or that a table has rejected. No metric has counted it.
     case failed
@@ -38,7 +41,11 @@ package final class DeadLetters: Sendable {
   struct State {
     var ledger: DeadLetterLedger = DeadLetterLedger(unknownBefore: 0)
     var renames: StepRenames = StepRenames()
-    var expected: ExpectedEntries = ExpectedEntries()
+    var table: EmbeddedValue?
+    /// For a graph that only rebuilds states: the checksums of the rows that each step has to leave out.
+    var owed: [String: [UInt64: [String]]]?
+    /// The entries of an earlier format whose rows come again, by the checksums of their steps and rows.
+    var former: [UInt64: [Int]] = [:]
     /// Nil unless entries are being sent again.
     var tally: Tally?
   }
@@ -46,15 +53,36 @@ package final class DeadLetters: Sendable {
   package static let columnNames: [String] = ["time", "graph", "step", "kind", "reason", "row"]
   private static let columnTypes: [ElementType] = [.timestamp, .symbol, .symbol, .symbol, .string, .string]
 
-  package let table: EmbeddedValue
+  let marks: ResultMarks = ResultMarks(1)
+  private let writing: EngineLock = EngineLock()
+  private let creating: RecursiveLock = RecursiveLock()
+  private let create: () throws -> EmbeddedValue
   let state: Mutex<State> = Mutex(State())
+  let isMuted: Atomic<Bool> = Atomic(false)
   private let graph: String
   private let clock: any Clock
 
-  package init(of graph: String, to table: EmbeddedValue, in session: SessionContext) {
+  /// - Parameter table: nil if `create` makes it at the first entry.
+  package init(
+    of graph: String, to table: EmbeddedValue?, in session: SessionContext,
+    create: @escaping () throws -> EmbeddedValue
+  ) {
     self.graph = graph
-    self.table = table
+    self.create = create
     clock = session.host.clock
+    state.withLock { $0.table = table }
+  }
+
+  /// Nil before the first entry of a graph without `setDeadLetterTable`.
+  package var table: EmbeddedValue? { state.withLock { $0.table } }
+
+  func tableForEntries() throws -> EmbeddedValue {
+    if let table { return table }
+    return try creating.withLock {
+      let own: EmbeddedValue = try table ?? WriteRound.acting(in: nil, create)
+      state.withLock { $0.table = own }
+      return own
+    }
   }
 
   package static func shape() throws -> TableSnapshot {
@@ -63,7 +91,7 @@ package final class DeadLetters: Sendable {
 
   /// The offsets of the entries that the table has, in memory or on disk.
   package var offsets: Range<Int> {
-    guard let stream = table.cell.table else { return 0..<0 }
+    guard let stream = table?.cell.table else { return 0..<0 }
     let first: Int = min(stream.firstOffsetOnDisk ?? .max, stream.snapshot.firstOffset)
     return first..<stream.endOffset
   }
@@ -80,15 +108,55 @@ package final class DeadLetters: Sendable {
     }
   }
 
+  /// Settles the open entries from an offset on, and some earlier ones, because their rows come again.
+  package func replaceEntries(from first: Int, and earlier: [Int] = []) {
+    let all: Range<Int> = offsets
+    state.withLock { own in
+      for offset in earlier + Array(all.clamped(to: first..<Int.max)) where own.ledger[offset] == .open {
+        own.ledger[offset] = .replaced
+      }
+    }
+  }
+
+  /// As `replaceEntries`, but until `replaceFormerEntries` such an entry stands for a new failure of its row.
+  package func expectEntries(from first: Int, and earlier: [Int], in session: SessionContext) throws {
+    var former: [UInt64: [Int]] = [:]
+    let listed: Set<Int> = Set(earlier)
+    try read(from: min(first, earlier.min() ?? first), in: session) { part in
+      for entry in part where (entry.offset >= first || listed.contains(entry.offset)) && !entry.state.isSettled {
+        former[WriteMark.key(entry.presentStep + entry.row), default: []].append(entry.offset)
+      }
+    }
+    state.withLock { [former] in $0.former = former }
+  }
+
+  package func replaceFormerEntries() {
+    state.withLock { own in
+      for offset in exchange(&own.former, with: [:]).values.joined() { own.ledger[offset] = .replaced }
+    }
+  }
+
+  /// Makes it record nothing, and makes the steps leave out the rows that another log owes.
+  package func mute(leavingOut other: DeadLetters, in session: SessionContext) throws {
+    var owed: [String: [UInt64: [String]]] = [:]
+    try other.read(from: other.ledger.firstOpen, in: session) { part in
+      for entry in part where entry.isOwed {
+        owed[entry.presentStep, default: [:]][WriteMark.key(entry.row), default: []].append(entry.reason)
+      }
+    }
+    state.withLock { [owed] in $0.owed = owed }
+    isMuted.store(true, ordering: .relaxed)
+  }
+
   // MARK: Writing
 
-  /// Returns the columns of the entries for those rows that no earlier run has recorded.
+  /// Returns the columns of the entries for some rows.
   package func entries(for rows: TableSnapshot, of step: String, _ kind: Kind, reason: String) throws -> [Vector] {
     // A result without columns has one entry.
     var texts: [String] = (0..<(rows.columns.first?.count ?? 1)).map { RowJSON.object($0, of: rows) }
     let origin: RowOrigin? = RowOrigin.current
     state.withLock { own in
-      if !own.expected.isEmpty { texts.removeAll { own.recognises($0, failingIn: step, for: reason) } }
+      if !own.former.isEmpty { texts = texts.filter { own.former[WriteMark.key(step + $0)]?.popLast() == nil } }
       own.tally?.count(texts, of: step, kind, from: origin)
     }
     let now: Int64 = clock.localNanoseconds() / 1_000_000
@@ -101,20 +169,28 @@ package final class DeadLetters: Sendable {
 
   /// In a pipeline, entries that the disk refuses wait like results, and hold the next checkpoint back.
   package func write(_ entries: [Vector]) throws {
-    guard entries.first?.count ?? 0 > 0, let target = table.cell.rowTarget else { return }
+    guard entries.first?.count ?? 0 > 0, !isMuted.load(ordering: .relaxed) else { return }
     do {
-      try PipelineOutputs.write(entries, to: table) {
-        do { try target.append(entries) } catch { try target.appendWithNulls(entries, after: error) }
+      let table: EmbeddedValue = try tableForEntries()
+      guard let target = table.cell.rowTarget else { return }
+      try writing.hold {
+        try PipelineOutputs.write(entries, to: table, marks: marks) {
+          do { try target.append(entries) } catch { try target.appendWithNulls(entries, after: error) }
+        }
       }
     } catch {
       state.withLock { $0.tally?.lacksEntries = true }
+      // Only a restart can bring the rows back.
+      if FailureClass(of: error) == .stop(.storage), let node = PipelineNode.current.value {
+        node.hub.noteLoss(error, at: node)
+      }
       throw error
     }
   }
 
   /// Syncs the table, for an offset or a ledger that is stored without a checkpoint.
   package func makeDurable() throws {
-    try (table.cell.table?.sink as? TablePersistence)?.makeDurable()
+    try (table?.cell.table?.sink as? TablePersistence)?.makeDurable()
   }
 
   // MARK: Reading
@@ -122,7 +198,7 @@ package final class DeadLetters: Sendable {
   /// Reads the entries of this graph in parts of a bounded size, up to the present end of the table.
   package func read(from offset: Int, in session: SessionContext, _ body: ([Entry]) throws -> Void) throws {
     let (ledger, renames): (DeadLetterLedger, StepRenames) = state.withLock { ($0.ledger, $0.renames) }
-    _ = try table.cell.table?.readRetainedRows(at: offset..<Int.max, in: session) { first, columns in
+    _ = try table?.cell.table?.readRetainedRows(at: offset..<Int.max, in: session) { first, columns in
       for start in stride(from: 0, to: columns[0].count, by: Self.batchRowsMax) {
         try session.checkCancellation()
         var part: [Entry] = []

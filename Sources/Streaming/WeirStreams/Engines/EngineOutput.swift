@@ -26,6 +26,8 @@ final class EngineOutput {
   /// Whether a table gets nulls in the columns after the results; see `BuiltColumns`.
   private var fillsColumns = false
   private var gate: OutputGate?
+  /// Whether the receiver gets the results of parallel copies, which have to wait until all copies have finished.
+  private var isSynced = false
   var isTimed: Bool { timing != .none }
   /// Further names of the columns in the table that a function gets; see `TableSnapshot.aliases`.
   var aliases: [(name: String, column: String)] = []
@@ -46,6 +48,7 @@ final class EngineOutput {
     self.table = timing == .none ? table.cell.table : nil
     fillsColumns = BuiltColumns.areKept && table.cell.fedEngine == nil
     gate = timing == .none ? PipelineOwner.builder?.gate(of: table) : nil
+    isSynced = PipelineOwner.builder?.isSynced(table) == true
     input = table.cell.fedEngine.flatMap { engine in
       table.cell.object as? EngineInput ?? (engine.engineKind.isJoin ? nil : EngineInput(engine, 0))
     }
@@ -174,6 +177,7 @@ final class EngineOutput {
     on threads: (any Threads)? = nil
   ) throws {
     guard results.rowCount > 0 else { return }
+    if isSynced, let copy = CopyResults.current.value { return try postpone(results, of: core, clock, in: copy) }
     if let gate { return try write(try gate.admit(results.columns), through: gate, of: core, on: threads) }
     if let table, table.sink == nil && PipelineOutputs.member == nil || PipelineOutputs.keeper == nil {
       do { _ = try table.append(results.columns, on: threads) } catch {
@@ -202,6 +206,15 @@ final class EngineOutput {
       }
       _ = try session.callFromOutside(handler, slab.cells, count: 1)
     }
+  }
+
+  @inline(never)
+  private func postpone(_ results: EngineResults, of core: any EngineCore, _ clock: any Clock, in copy: CopyResults)
+    throws
+  {
+    let own = EngineResults()
+    try own.add(results.rowCount == 1 ? try PipelineOutputs.copies(of: results.columns) : results.columns)
+    copy.add { try self.write(own, of: core, rowCount: own.rowCount, since: 0, clock) }
   }
 
   /// - Precondition: the output is not timed.
@@ -252,8 +265,9 @@ final class EngineOutput {
 
   /// - Returns: false, with nothing done, where the receiver does not take the row as scalars.
   func append(_ row: UnsafePointer<Cell>, count: Int) throws -> Bool {
+    if isSynced, CopyResults.current.value != nil { return false }
     if let input { return try input.appendRow(row, count: count) != nil }
-    if let gate, !gate.admitsScalars() { return false }
+    if let gate, gate.marks != nil { return false }
     if let table { return try table.appendRow(row, count: count) != nil }
     // A pipeline keeps the batches that a disk refuses. No table on a disk takes scalars.
     guard case .table(let value) = receiver, PipelineOutputs.member == nil else { return false }

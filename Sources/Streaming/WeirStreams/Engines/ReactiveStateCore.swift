@@ -1,5 +1,6 @@
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// Computes metrics row by row, and gives one row of results for each row that comes. The rows may be grouped in
@@ -86,7 +87,7 @@ final class ReactiveStateCore: SavedCore {
   private func purge(at clock: any Clock) throws {
     guard let purgeInterval else { return }
     let now = clock.monotonicNanoseconds()
-    guard now - lastPurge >= purgeInterval else { return }
+    guard WriteRound.noting(.purge, decision: now - lastPurge >= purgeInterval) else { return }
     lastPurge = now
     for part in parts { try part.purge() }
   }

@@ -1,5 +1,8 @@
+import Synchronization
+import WeirLog
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// The rows that an engine drops in one call, on their way to the `DeadLetters` of its graph.
@@ -14,6 +17,16 @@ final class RejectedRows {
     let input: Int
     let kind: DeadLetters.Kind
     let reason: String
+    /// Whether the journal has its failure already.
+    var isNoted: Bool = false
+  }
+
+  /// How an earlier run has failed on a batch.
+  struct Failures {
+    /// Whether it has passed the rows one by one.
+    var isSplit: Bool = false
+    /// By the indices of the rows.
+    var reasons: [Int: String] = [:]
   }
 
   private let letters: DeadLetters
@@ -22,7 +35,13 @@ final class RejectedRows {
   private let failures: MetricFailures
   private var groups: [Group] = []
 
-  var seeksRows: Bool { letters.seeksRows(of: engine) }
+  /// Whether no step needs the engine's results, so that a replay can do without them.
+  var isOfSink: Bool = false
+  /// The round of the running call; nil without a journal.
+  private var round: WriteRound?
+  /// The key of the next note of that call.
+  private var noteKey: UInt64 = 0
+  private var callCount: UInt64 = 0
 
   init(of engine: String, inputs: [TableSnapshot], _ failures: MetricFailures, to letters: DeadLetters) {
     self.letters = letters
@@ -32,7 +51,78 @@ final class RejectedRows {
     failures.dropped = []
   }
 
-  func withoutHeldRows(_ rows: TableSnapshot) throws -> TableSnapshot { try letters.withoutHeldRows(rows, of: engine) }
+  // MARK: The journal
+
+  /// - Returns: the failures that this call has to repeat; nil for none.
+  func beginCall(with rows: TableSnapshot, of node: PipelineNode) throws -> Failures? {
+    let present: WriteRound? = WriteRound.ofTask
+    callCount = present === round ? callCount + 1 : 0
+    round = present
+    noteKey = node.key &+ WriteRound.Topic.failure.rawValue << 56 &+ callCount << 28
+    guard let present, present.history != .none else { return nil }
+    guard !present.isMuted else {
+      return letters.state.withLock { own in
+        guard var owed = own.owed?.removeValue(forKey: engine) else { return nil }
+        defer { own.owed?[engine] = owed }
+        return Failures(reasons: Self.take(rows, from: &owed))
+      }
+    }
+    guard present.note(noteKey) != nil else { return nil }
+    var known: Failures = Failures()
+    var reasons: [UInt64: [String]] = [:]
+    while let note = present.note(noteKey) {
+      noteKey &+= 1
+      if note.isEmpty { known.isSplit = true }
+      try note.withUnsafeBytes { bytes in
+        var decoder: ByteDecoder = ByteDecoder(bytes, at: FilePlace("the journal of \(engine)"))
+        let reason: String = decoder.isAtEnd ? "" : try decoder.text()
+        while !decoder.isAtEnd { reasons[try decoder.number(), default: []].append(reason) }
+      }
+    }
+    known.reasons = Self.take(rows, from: &reasons)
+    return known
+  }
+
+  /// Finds rows by their checksums, each at most as often as it is listed.
+  private static func take(_ rows: TableSnapshot, from listed: inout [UInt64: [String]]) -> [Int: String] {
+    var found: [Int: String] = [:]
+    for row in 0..<rows.rowCount { found[row] = listed[WriteMark.key(RowJSON.object(row, of: rows))]?.popLast() }
+    return found
+  }
+
+  func repeatFailure(_ row: Int, of rows: TableSnapshot, _ reason: String) throws {
+    try add(rows.columns, at: [row], input: 0, .failed, reason)
+    groups[groups.count - 1].isNoted = true
+  }
+
+  func noteSplit() { if round?.history != .finished { note([]) } }
+
+  private func note(_ bytes: [UInt8]) {
+    round?.add(note: bytes, as: noteKey)
+    noteKey &+= 1
+  }
+
+  /// Notes the new failures of rows. In a round that has finished before, these rows have passed the step.
+  private func noteFailures() {
+    guard let round, round === WriteRound.ofTask, !round.isMuted else { return }
+    let rounds: GraphRounds? = PipelineOwner.ofTask?.rounds
+    for group in groups where group.kind == .failed && !group.isNoted {
+      var encoder: ByteEncoder = ByteEncoder()
+      encoder.add(group.reason)
+      for row in 0..<group.rows.rowCount { encoder.add(WriteMark.key(RowJSON.object(row, of: group.rows))) }
+      guard round.history == .finished, isOfSink || rounds?.repeatsStrictly == true else {
+        note(encoder.bytes)
+        continue
+      }
+      if !isOfSink {
+        rounds?.divergence.withLock { $0 = $0 ?? "\(engine) fails on rows that it has taken: \(group.reason)" }
+      }
+      groups.removeAll { $0.kind == .failed && !$0.isNoted }
+      return
+    }
+  }
+
+  // MARK: Rows
 
   /// Forgets the rows of a batch that was taken back.
   func takeBack() {
@@ -94,6 +184,7 @@ final class RejectedRows {
   func write() throws {
     try addFailedResults()
     guard !groups.isEmpty else { return }
+    noteFailures()
     try Self.write(exchange(&groups, with: []), of: engine, to: letters)
   }
 
@@ -103,6 +194,14 @@ final class RejectedRows {
       try failures.noteAny(error)
       failures.dropped = []
     }
+  }
+
+  /// Records a row of scalars on which the core has failed. Some states may have counted it.
+  func writeResult(of values: UnsafePointer<Cell>, failedBy error: any Error) throws {
+    guard FailureClass(of: error).needsDeadLetters else { return }
+    let columns: [Vector] = try inputs[0].columns.indices.map { try Vector.repeating(values[$0], count: 1) }
+    try add(columns, at: [0], input: 0, .result, ScriptError(error, at: .none).text)
+    try write()
   }
 
   /// Records rows that do not fit the input. It changes nothing of this object, and so needs no lock.
@@ -126,7 +225,7 @@ final class RejectedRows {
 
 extension FailureClass {
   /// Whether the rows that the calling task has failed on are lost without an entry.
-  var needsDeadLetters: Bool { losesRows(inPipeline: PipelineOutputs.member != nil) }
+  var needsDeadLetters: Bool { losesRows(inPipeline: PipelineNode.current.value?.replaysFailures == true) }
 }
 
 extension TableSnapshot {

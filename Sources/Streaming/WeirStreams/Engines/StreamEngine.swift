@@ -3,6 +3,7 @@ import WeirHost
 import WeirLog
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// A stream engine: the name, the inputs, the lock, the output and the counters around an `EngineCore`.
@@ -61,6 +62,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let snapshots: EngineSnapshots?
   let pipelineNode: PipelineNode
   let graph: PipelineSet
+  /// Nil unless it is a step of a stream graph.
+  private let rounds: GraphRounds?
   let lanes: [DispatchLane]
   /// Nil unless its core is an `OrderedJoin`.
   let joinOrder: InputOrder?
@@ -97,11 +100,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private let scalarTypes: [ScalarTypes]
   /// The number of values in a row; nil for a join, which takes no rows without their side.
   private let rowWidth: Int?
-  /// Whether the core may get rows as scalars: timings count batches, only batches are undone, and only a batch tells
-  /// a dead-letter table whether states have counted a row that fails.
+  /// Whether the core may get rows as scalars: timings count batches, and only batches are undone.
   private let takesScalars: Bool
   private let results = EngineResults()
-  /// Nil unless its graph has a dead-letter table.
+  /// Nil unless it is a step of a stream graph.
   private let rejected: RejectedRows?
   private let waits = PostponedWaits()
   let lastError = Mutex("")
@@ -140,7 +142,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     metricTexts = Mutex(definition.metrics)
     settings = definition.settings
     self.core = core
-    pipelineNode = PipelineNode(try StreamHub.of(session))
+    pipelineNode = PipelineNode(try StreamHub.of(session), named: definition.name)
+    rounds = pipelineNode.owner?.rounds
     self.creator = StreamOwner(of: session)
     callTexts = definition.callTexts
     groupRecipe = Mutex(definition.recipe)
@@ -162,7 +165,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     let (users, creator) = (session.site.users, author.identity.name)
     let created: Int64? = users.user(creator)?.created
     owner = { created == nil || users.user(creator)?.created == created ? creator : UserDirectory.administrator }
-    (clock, threads) = (session.host.clock, session.host.threads)
+    clock = rounds == nil ? session.host.clock : RoundClock(session.host.clock)
+    threads = session.host.threads
     board = EngineBoard.of(session)
     origin = definition.origin
     (checks, dummyTable) = (definition.checks, definition.dummyTable)
@@ -172,10 +176,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     (snapshots, fingerprint, pipeline) = (definition.snapshots, definition.fingerprint, definition.pipeline)
     rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
     takesScalars =
-      Shortcut.singleRows.isOn && core.takesRows && !definition.output.isTimed && pipelineNode.owner?.deadLetters == nil
+      Shortcut.singleRows.isOn && core.takesRows && !definition.output.isTimed
       && (!definition.origin.isFatal || definition.output.hasTypes(of: core))
     if let letters = pipelineNode.owner?.deadLetters {
       results.rejected = RejectedRows(of: name, inputs: inputs, results.failures, to: letters)
+      results.rejected?.isOfSink = definition.kind == .function && definition.output.destination == nil
     }
     rejected = results.rejected
     super.init()
@@ -287,6 +292,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       return try successor().append(columns, input: input, message: message, writesResults: writesResults)
     }
     try require(.insert)
+    if let rounds, !rounds.isOfTask {
+      return try append(columns, input: input, writesResults: writesResults, asRoundOf: rounds)
+    }
     let rows: TableSnapshot
     do { rows = try self.rows(columns, of: inputs[input], input: writesResults ? input : nil) } catch {
       hasUncountedBatch.store(true, ordering: .relaxed)
@@ -300,7 +308,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     if rows.rowCount == 1, writesResults, takesScalars, try takeScalars(of: rows, message: message) { return 1 }
     // Also before there are accounts, because a script may deny a table after its rows have come.
     lineage.absorbCurrent()
-    let mayBeQuiet = snapshots == nil && !output.isTimed && rejected == nil
+    let mayBeQuiet = (snapshots == nil || rounds != nil) && !output.isTimed
     try run(rowCount: rows.rowCount, message: message, writesResults: writesResults) {
       guard mayBeQuiet, try core.takeQuietly(rows, at: clock) else { return false }
       rowCounts[input] += rows.rowCount
@@ -314,24 +322,29 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   @inline(__always)
   private func takeBatch(_ rows: TableSnapshot, input: Int, _ results: EngineResults) throws {
-    if rejected != nil, try takeInReplay(rows, results) { return }
+    if let rejected, !engineKind.isJoin, let known = try rejected.beginCall(with: rows, of: pipelineNode) {
+      return try take(rows, without: known, results)
+    }
     do { try core.take(rows, input: input, at: clock, results) } catch {
       try takeOneByOne(rows, input: input, results, after: error)
     }
   }
 
-  /// Gives the core only the rows that it has not failed on before a crash. A join needs all rows, because it has kept
-  /// the failed ones.
-  /// - Returns: false, with nothing done, if no entry waits for a row of this engine.
+  /// Takes a batch again, without the rows on which the core has failed before. A join needs all rows, because it has
+  /// kept the failed ones.
   @inline(never)
-  private func takeInReplay(_ rows: TableSnapshot, _ results: EngineResults) throws -> Bool {
-    guard !engineKind.isJoin, let rejected, rejected.seeksRows else { return false }
-    let others: TableSnapshot = try rejected.withoutHeldRows(rows)
-    guard others.rowCount > 0 else { return true }
-    do { try core.take(others, input: 0, at: clock, results) } catch {
-      try takeOneByOne(others, input: 0, results, after: error)
+  private func take(_ rows: TableSnapshot, without known: RejectedRows.Failures, _ results: EngineResults) throws {
+    guard !known.isSplit else { return try takeSingly(rows, input: 0, without: known.reasons, results) }
+    var others: TableSnapshot = rows
+    try others.keep((0..<rows.rowCount).filter { known.reasons[$0] == nil })
+    if others.rowCount > 0 {
+      do { try core.take(others, input: 0, at: clock, results) } catch {
+        try takeOneByOne(others, input: 0, results, after: error)
+      }
     }
-    return true
+    for (row, reason) in known.reasons.sorted(by: { $0.key < $1.key }) {
+      try rejected?.repeatFailure(row, of: rows, reason)
+    }
   }
 
   /// Drops only the failing rows of a refused batch that a restart may replay, because a replay has other batches. So
@@ -351,9 +364,14 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       try rejected?.write()
       throw error
     }
-    let function: (any BatchFunction)? = (core as? FunctionCore)?.function
-    function?.setRetrying(true)
-    defer { function?.setRetrying(false) }
+    rejected?.noteSplit()
+    try takeSingly(rows, input: input, without: [:], results)
+  }
+
+  /// - Parameter failed: the reasons of the rows that have failed in an earlier run, by their indices.
+  private func takeSingly(_ rows: TableSnapshot, input: Int, without failed: [Int: String], _ results: EngineResults)
+    throws
+  {
     results.removeAll()
     var row: TableSnapshot = rows
     row.rowCount = 1
@@ -361,6 +379,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       try Interruption.check()
       row.columns = rows.columns.map { $0.slice(index, 1) }
       try rejected?.writeOrNoteFailure()
+      if let reason = failed[index] {
+        try rejected?.repeatFailure(index, of: rows, reason)
+        continue
+      }
       do { try core.take(row, input: input, at: clock, results) } catch {
         let failure: FailureClass = FailureClass(of: error)
         guard let rejected, failure.needsDeadLetters else {
@@ -399,7 +421,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// - Parameter values: one for each column of the input.
   /// - Returns: false, with nothing done, for values that are not one element each.
   func append(row values: UnsafePointer<Cell>, input: Int, message: MessageID?) throws -> Bool {
-    if isRetired.load(ordering: .relaxed) { return false }
+    if isRetired.load(ordering: .relaxed) || rounds?.isOfTask == false { return false }
     try require(.insert)
     lineage.absorbCurrent()
     return try takesScalars && takeScalars(values, message: message) || take(values, input: input, message: message)
@@ -433,6 +455,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       do { outcome = try core.takeRow(values) } catch {
         // Some states may have taken the row, so no restart must replay it.
         _ = snapshots?.took(0, message: message)
+        try rejected?.writeResult(of: values, failedBy: error)
         throw error
       }
       if case .refused = outcome {
@@ -568,6 +591,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         let start = output.isTimed ? clock.monotonicNanoseconds() : 0
         results.removeAll()
         do {
+          if rounds?.journal != nil { pipelineNode.inputOrders.first?.settle(in: pipelineNode.hub) }
           try compute(step, results)
           try rejected?.writeOrNoteFailure()
           if let checkpoint, core.droppedRowCount > checkpoint.droppedRowCount { try warnOfDroppedRows() }
@@ -657,7 +681,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   @inline(__always)
-  private var needsVisit: Bool { mayReachPipeline || confinement != nil }
+  private var needsVisit: Bool { rounds != nil || mayReachPipeline || confinement != nil }
 
   @inline(__always)
   private var mayReachPipeline: Bool {
@@ -669,6 +693,18 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private func visiting(_ body: () throws -> PostponedWaits.Collected?) throws -> PostponedWaits.Collected? {
     var full: PostponedWaits.Collected?
     func step() throws { if let confinement { try confinement.run { full = try body() } } else { full = try body() } }
+    if rounds != nil {
+      // The round keeps checkpoints and other tasks away.
+      let feeder: PipelineNode? = PipelineNode.current.value
+      defer { if let refusal = pipelineNode.outputs.takeFailure() { feeder?.outputs.postpone(refusal) } }
+      try PipelineNode.current.withValue(pipelineNode) {
+        try hold {
+          try joinPipeline()
+          try step()
+        }
+      }
+      return full
+    }
     guard confinement == nil || mayReachPipeline else {
       try hold(step)
       return full
@@ -745,16 +781,20 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// Lets the core do what is due by the clock.
   func wake() throws {
+    if let rounds, !admitsTimer(in: rounds) { return }
     if joinOrder?.behind.isEmpty == false { pipelineNode.hub.advanceReplays() }
     try wakeIfDue()
   }
 
-  func wakeIfDue() throws { if let owner = pipelineNode.owner { try owner.acting(wakeCore) } else { try wakeCore() } }
+  func wakeIfDue() throws {
+    guard let owner = pipelineNode.owner else { return try wakeCore() }
+    try owner.acting { try owner.rounds.run(call: pipelineNode.key, with: { [] }, as: pipelineNode) { try wakeCore() } }
+  }
 
-  private func wakeCore() throws {
+  func wakeCore() throws {
     try run(rowCount: 0) { results in
-      guard let time = core.wakeTime, time <= clock.monotonicNanoseconds() else { return }
-      try core.wake(at: clock, results)
+      let isDue: Bool = core.wakeTime ?? .max <= clock.monotonicNanoseconds()
+      if WriteRound.noting(.timer, decision: isDue) { try core.wake(at: clock, results) }
     }
   }
 }

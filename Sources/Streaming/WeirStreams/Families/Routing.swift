@@ -25,8 +25,14 @@ extension StreamCatalog {
       }
       let key = try call.columns("keyColumn", of: shape)
       guard key.count == 1 else { throw call.expected(call.index(of: "keyColumn"), "the name of a column") }
-      let lanes = try call.lanes(of: name, shape)
       let hub = try StreamHub.of(call.session)
+      if PipelineOwner.builder != nil, let copies = call[call.index(of: "outputTable")].tuple {
+        let outputs = try (0..<copies.count).map { try EngineOutput(to: EmbeddedValue(copies.cell(at: $0))) }
+        return try call.makeEngine(.dispatch, [shape], handsOn: true) { _ in
+          CopiesCore(outputs, by: try DispatchCore([], of: shape, by: key[0], options, hub), on: hub.host.threads)
+        }
+      }
+      let lanes = try call.lanes(of: name, shape)
       return try call.makeEngine(.dispatch, [shape], handsOn: true) { _ in
         let core = try DispatchCore(lanes, of: shape, by: key[0], options, hub)
         for lane in lanes.joined() { try hub.start(lane) }

@@ -111,6 +111,7 @@ extension StreamCatalog {
       }
       try hub.flush(topic)
       try hub.awaitCheckpoints()
+      try hub.journals.syncAll()
       return .missing
     }.callable(by: .everyone),
     Builtin("setStreamingMode(mode)") { call in

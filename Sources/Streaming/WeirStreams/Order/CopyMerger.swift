@@ -1,19 +1,21 @@
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
-/// Merges the rows of several inputs by time, and writes them to one receiver on a thread of its own.
+/// Merges the rows of several inputs by time, and writes them to one receiver at the end of a round.
 ///
 ///     let merger = try CopyMerger(.copies(4), columns: shape, times: [0], to: engine, named: name, in: session)
 ///     let output = merger.inlet(of: copy)
 ///
 /// No input waits for another one, and nothing waits here when the pipeline is at rest.
 package final class CopyMerger: @unchecked Sendable {
-  // Unchecked: the hub's monitor guards the variables, and only its thread uses those of a `Piece`.
+  // Unchecked: only rounds use the variables. The hub's monitor guards the lane, which has a block for each piece that
+  // outlasts its round.
 
   package enum Inputs {
-    /// The parallel copies before a `sync()`. Results wait until all copies have finished the batches that their own
-    /// copy had begun, but never for later rows.
+    /// The parallel copies before a `sync()`. Results wait until all copies have got the rows that their own
+    /// copy had got, but never for later rows.
     case copies(Int)
     /// The steps that write to one table. Their stored rows wait until the others have reached their time, and live
     /// rows pass at once.
@@ -43,17 +45,17 @@ package final class CopyMerger: @unchecked Sendable {
 
   /// The results of one call of a copy.
   private final class Piece {
-    let block: DispatchLane.Block
+    let columns: [Vector]
     /// For each row, the latest time up to it. They ascend.
     let times: [Int64]
-    /// The last batch that the lanes of its copy had begun; 0 for the results of a timer.
-    var batch: Int = 0
-    /// The last offsets that the subscriptions of its copy had begun.
+    /// Nil until it outlasts its round.
+    var block: DispatchLane.Block?
+    /// The last offsets that the subscriptions of its copy had got.
     var offsets: [(table: String, offset: Int)] = []
     var writtenCount: Int = 0
 
-    init(_ block: DispatchLane.Block, _ times: [Int64]) {
-      self.block = block
+    init(_ columns: [Vector], _ times: [Int64]) {
+      self.columns = columns
       self.times = times
     }
 
@@ -62,15 +64,14 @@ package final class CopyMerger: @unchecked Sendable {
   }
 
   private final class Copy {
-    /// The queues whose threads run the copy.
-    var lanes: [DispatchLane] = []
+    /// Those that feed only this copy.
     var subscriptions: [Subscription] = []
     var pieces: [Piece] = []
     /// False if its rows are sorted, which needs all of them.
     var keepsOrder: Bool = true
-  }
 
-  private static let queueRowsMax: Int = 1 << 16
+    var offsets: [(table: String, offset: Int)] { subscriptions.map { ($0.tableName, $0.roundOffset) } }
+  }
 
   let lane: DispatchLane
   private let hub: StreamHub
@@ -90,7 +91,7 @@ package final class CopyMerger: @unchecked Sendable {
   package var writer: TableWriter? { lane.target.cell.rowTarget as? TableWriter }
 
   /// - Parameter times: one column of times or integers, or one of dates and one of times of day.
-  /// - Throws: `.type` for other columns; `.io` when no thread can be started.
+  /// - Throws: `.type` for other columns.
   package init(
     _ inputs: Inputs, columns shape: TableSnapshot, times: [Int], to receiver: EmbeddedValue, named name: String,
     in session: SessionContext
@@ -111,19 +112,13 @@ package final class CopyMerger: @unchecked Sendable {
       orders = copies.map { _ in InputOrder() }
       dropsRowsAtStop = isSaved
     }
-    lane = DispatchLane(receiver, as: .merger(step: name), isTimed: false, rowsMax: Self.queueRowsMax, in: hub)
+    lane = DispatchLane(receiver, as: .merger(step: name), isTimed: false, rowsMax: .max, in: hub)
     lane.pipelineNode.targets = targets
     lane.pipelineNode.inputOrders = orders
     hub.monitor.withLock {
       hub.lanes.append(lane)
       lane.pipelineNode.lane = lane
       hub.pipelines.add(lane.pipelineNode)
-    }
-    do {
-      _ = try hub.host.threads.start(name: "weir merger", stackBytes: sessionStackBytes) { self.work() }
-    } catch {
-      close()
-      throw KernelError(.io, "a thread for \(name) cannot be started: \(error)")
     }
   }
 
@@ -137,7 +132,7 @@ package final class CopyMerger: @unchecked Sendable {
   /// The merger of which a value is an inlet.
   package static func of(_ value: EmbeddedValue) -> CopyMerger? { (value.cell.rowTarget as? Inlet)?.merger }
 
-  /// Finds the lanes and subscriptions whose threads run each copy.
+  /// Finds the subscriptions of each copy. Those before the `parallelize` feed all copies in one round.
   /// - Precondition: called under the monitor.
   func findQueues() {
     guard orders.isEmpty, !lane.isClosed else { return }
@@ -146,45 +141,44 @@ package final class CopyMerger: @unchecked Sendable {
       let earlier: [PipelineNode] =
         edge.sender.isQueue ? [] : hub.dataflow.ancestors(of: [edge.sender], passesQueues: false)
       for node in [edge.sender] + earlier where node.owner === lane.pipelineNode.owner {
-        // The lane of an earlier merger has blocks that no copy has begun.
-        if let other = node.lane, !other.isOfMerger, !copy.lanes.contains(where: { $0 === other }) {
-          copy.lanes.append(other)
-        }
         if let source = node.subscription, !copy.subscriptions.contains(where: { $0 === source }) {
           copy.subscriptions.append(source)
         }
       }
     }
+    // The pieces that a journal has left.
+    for copy in copies { for piece in copy.pieces { piece.offsets = copy.offsets } }
   }
 
-  /// Waits until the rows that it has got are written.
-  /// - Throws: `.interrupted`
-  package func awaitRows() throws {
-    let mark: Int = hub.monitor.withLock { hub.nextArrival() }
-    try hub.wait(looksAtClock: true) { lane.firstUnfinished > mark }
+  /// Has the rows of all copies written. From then on, rows do not wait for a replay.
+  package func drain() {
+    hub.monitor.withLock { isDraining = true }
+    lane.pipelineNode.owner?.rounds.passHeldRows()
   }
 
-  /// Waits until the rows of all copies are written. From then on, rows do not wait for a replay.
-  /// - Throws: `.interrupted`
-  package func drain() throws {
-    hub.monitor.withLock {
-      isDraining = true
-      hub.monitor.wakeAll()
-    }
-    try hub.wait(looksAtClock: true) { lane.isIdle && firstUnfinished == .max }
-  }
-
-  /// Ends the thread when it has written its rows.
   package func close() {
-    hub.monitor.withLock {
+    // The queues refer to the merger through their engines. They are released after the monitor.
+    _ = hub.monitor.withLock { () -> [[Subscription]] in
       hub.pipelines.remove(lane.pipelineNode)
       hub.replays.removeAll { $0.node === lane.pipelineNode }
+      hub.lanes.removeAll { $0 === lane }
+      lane.isClosed = true
+      return copies.map { exchange(&$0.subscriptions, with: []) }
     }
-    hub.close([lane])
   }
 
+  /// Notes a decision as one of the merger, whichever step has called it.
+  private func noting(_ decide: () -> [Int64]) -> [Int64] {
+    PipelineNode.current.withValue(lane.pipelineNode) { WriteRound.noting(.merge) { hub.monitor.withLock(decide) } }
+  }
+
+  /// Whether the graph repeats a round that has not come so far. Its rows then wait for the subscriptions.
+  private var isStarting: Bool { lane.pipelineNode.owner?.rounds.holdsSubscriptions == true }
+
   private func add(_ columns: [Vector], from index: Int) throws -> Int {
-    if !orders.isEmpty, hub.monitor.withLock({ lane.isIdle && !isBehind }) { return try writer?.append(columns) ?? 0 }
+    if !orders.isEmpty, pieces.isEmpty, noting({ isBehind || isStarting ? [1] : [] }).isEmpty {
+      return try writer?.append(columns) ?? 0
+    }
     guard columns.first?.isEmpty == false else { return 0 }
     var rows: TableSnapshot = shape
     let misfits: Misfits = Misfits()
@@ -205,20 +199,13 @@ package final class CopyMerger: @unchecked Sendable {
       latest = positions.map { latest[$0] }
     }
     for row in 1..<rowCount { latest[row] = max(latest[row], latest[row - 1]) }
-    let piece: Piece = Piece(DispatchLane.Block(columns: rows.columns, start: 0, origin: RowOrigin.current), latest)
-    let isTimer: Bool = EngineLock.cancellationOfClock.value != nil
-    hub.deliver([(piece.block, lane)]) {
-      if let feeder = PipelineOutputs.member { hub.pipelines.link(feeder, to: lane.pipelineNode) }
-      let copy: Copy = copies[index]
-      if !isTimer {
-        piece.batch = copy.lanes.reduce(0) { max($0, $1.lastBegun) }
-        piece.offsets = copy.subscriptions.map { ($0.tableName, $0.begunOffset) }
-      }
-      if !orders.isEmpty, copy.keepsOrder { orders[index].note([piece.latest], input: 0) }
-      copy.pieces.append(piece)
-      pieces.append(piece)
-      checkInvariants()
-    }
+    let piece: Piece = Piece(rows.columns, latest)
+    let copy: Copy = copies[index]
+    // The results of a timer wait for no other copy.
+    if EngineLock.cancellationOfClock.value == nil { piece.offsets = hub.monitor.withLock { copy.offsets } }
+    if !orders.isEmpty, copy.keepsOrder { orders[index].note([piece.latest], input: 0) }
+    copy.pieces.append(piece)
+    pieces.append(piece)
     return rowCount
   }
 
@@ -232,55 +219,53 @@ package final class CopyMerger: @unchecked Sendable {
   /// Whether a branch may still get stored rows.
   private var isBehind: Bool { orders.contains { !$0.behind.isEmpty } }
 
-  /// The lane is not at rest while pieces wait, each piece is in one copy at most, and its rows have ascending times.
-  private func checkInvariants() {
-    #if WEIR_INTERNAL_CHECKS
-      let queued: Int = copies.reduce(0) { $0 + $1.pieces.count }
-      precondition(queued <= pieces.count, "the copies have \(queued) of \(pieces.count) pieces")
-      precondition(pieces.isEmpty || !lane.isIdle, "a checkpoint would pass the rows of a merger")
-      for piece in [pieces.first, pieces.last].compactMap(\.self) {
-        precondition(piece.block.columns.allSatisfy { $0.count == piece.times.count }, "a piece lacks times")
-        precondition(piece.times[0] <= piece.latest, "the times of a piece descend")
+  // MARK: The end of a round
+
+  var holdsRows: Bool { !pieces.isEmpty }
+
+  /// Writes the rows that need not wait, and keeps the pipeline from coming to rest while others do.
+  func passRows() throws {
+    guard holdsRows else { return }
+    let due: [Int64] = noting {
+      isStarting ? [] : (orders.isEmpty ? dueTime() : dueTimeOfBranches()).map { [$0] } ?? []
+    }
+    guard !isAbandoned else {
+      hub.noteLoss(KernelError(.interrupted, "its graph has stopped during a replay"), at: lane.pipelineNode)
+      return dropRows()
+    }
+    defer {
+      let new: [Piece] = pieces.reversed().prefix { $0.block == nil }.reversed()
+      for piece in new { piece.block = DispatchLane.Block(columns: [], start: 0, origin: RowOrigin.current) }
+      if !new.isEmpty {
+        hub.deliver(new.compactMap(\.block).map { ($0, lane) }) { _ = lane.takeBlocks(now: lane.busySince ?? hub.now) }
       }
-    #endif
+    }
+    if let bound = due.first { try write(through: bound) }
   }
 
-  // MARK: Its thread
-
-  private func work() {
-    hub.monitor.withLock { lane.begin() }
-    while true {
-      var bound: Int64?
-      var waiting: [[Piece]] = []
-      var origin: RowOrigin?
-      var dropsRows: Bool = false
-      let isOver: Bool = hub.monitor.withLock {
-        while lane.isIdle, !lane.isClosed { hub.monitor.wait() }
-        guard !lane.isIdle else { return true }
-        if lane.rowCount >= lane.rowsMax { hub.monitor.wakeAll() }
-        if lane.rowCount > 0 || lane.busySince == nil { _ = lane.takeBlocks(now: hub.now) }
-        bound = orders.isEmpty ? dueTime() : dueTimeOfBranches()
-        dropsRows = isAbandoned
-        guard bound != nil else {
-          hub.monitor.wait(until: Deadline(after: InputOrder.pollNanoseconds))
-          return false
-        }
-        waiting = copies.map(\.pieces)
-        origin = lane.jointOrigin()
-        return false
-      }
-      if isOver { break }
-      if let bound { write(waiting, through: bound, dropping: dropsRows, for: origin) } else { hub.advanceReplays() }
-    }
-    // The queues refer to the merger through their engines. They are released after the monitor.
-    _ = hub.monitor.withLock { () -> [[AnyObject]] in
-      hub.lanes.removeAll { $0 === lane }
-      return copies.map { exchange(&$0.lanes, with: []) as [AnyObject] + exchange(&$0.subscriptions, with: []) }
-    }
+  /// Leaves the rows that wait to the next start.
+  func dropRows() {
+    for copy in copies { copy.pieces = [] }
+    let blocks: [DispatchLane.Block] = exchange(&pieces, with: []).compactMap(\.block)
+    for block in blocks { block.receipt?.progress.pause() }
+    // The offsets are paused, so a release stores none, and cannot fail.
+    try? end(blocks)
   }
 
-  /// The first batch that a lane of a copy has not finished.
-  private var firstUnfinished: Int { copies.reduce(.max) { $1.lanes.reduce($0) { min($0, $1.firstUnfinished) } } }
+  private func end(_ blocks: [DispatchLane.Block]) throws {
+    guard !blocks.isEmpty else { return }
+    hub.monitor.withLock {
+      for _ in blocks { lane.endBlock() }
+      hub.monitor.wakeAll()
+    }
+    for case let receipt? in blocks.map(\.receipt) {
+      // The writer holds each offset back until the rows are durable.
+      if let writer {
+        SubscriptionProgress.Receipt.current.withValue(receipt) { hub.deliver([], since: 0, to: writer.lane) }
+      }
+      try receipt.release()
+    }
+  }
 
   /// The time up to which rows are written now; nil if all have to wait.
   private func dueTime() -> Int64? {
@@ -291,10 +276,9 @@ package final class CopyMerger: @unchecked Sendable {
       bound = copies.reduce(Int64.max) { min($0, $1.pieces.reduce(.min) { max($0, $1.latest) }) }
     }
     guard isDraining || !hub.replays.contains(where: { $0.lanes.contains { $0 === lane } }) else { return bound }
-    let unfinished: Int = firstUnfinished
     for copy in copies {
       for piece in copy.pieces {
-        guard piece.batch < unfinished, piece.offsets.allSatisfy(isHandled) else { break }
+        guard piece.offsets.allSatisfy(isHandled) else { break }
         bound = max(bound ?? .min, piece.latest)
       }
     }
@@ -320,55 +304,43 @@ package final class CopyMerger: @unchecked Sendable {
   private func isHandled(_ table: String, upTo offset: Int) -> Bool {
     copies.allSatisfy { copy in
       copy.subscriptions.allSatisfy {
-        $0.tableName != table || $0.progress.handled >= offset || !$0.isActive || $0.pipelineNode.isHeld
-          || $0.sourceFailure != nil || !$0.isBusy && $0.begunOffset >= offset
+        $0.tableName != table || $0.roundOffset >= offset || !$0.isActive || $0.pipelineNode.isHeld
+          || $0.sourceFailure != nil
       }
     }
   }
 
-  private func write(_ waiting: [[Piece]], through bound: Int64, dropping dropsRows: Bool, for origin: RowOrigin?) {
+  private func write(through bound: Int64) throws {
     var parts: [[Vector]] = []
     var keys: [Int64] = []
-    for (queue, copy) in zip(waiting, copies) {
+    for copy in copies {
       var latest: Int64 = .min
-      for piece in queue {
+      for piece in copy.pieces {
         let start: Int = piece.writtenCount
         let end: Int = piece.times[start...].firstIndex { $0 > bound } ?? piece.times.count
         for row in start..<end { keys.append(max(latest, piece.times[row])) }
-        if end > start { parts.append(piece.block.columns.map { $0.slice(start, end - start) }) }
+        if end > start { parts.append(piece.columns.map { $0.slice(start, end - start) }) }
         piece.writtenCount = end
         guard copy.keepsOrder else { continue }
         latest = max(latest, piece.latest)
         if !piece.isWritten { break }
       }
     }
-    var oldest: DispatchLane.Block?
-    let ended: [DispatchLane.Block] = hub.monitor.withLock {
-      oldest = pieces.first?.block
-      for copy in copies { copy.pieces.removeFirst(copy.pieces.prefix { $0.isWritten }.count) }
-      let written: [DispatchLane.Block] = pieces.prefix { $0.isWritten }.map(\.block)
-      pieces.removeFirst(written.count)
-      checkInvariants()
-      return written
-    }
-    hub.write(ending: ended, of: lane, for: origin) {
-      guard !dropsRows else {
-        for block in ended { block.receipt?.progress.pause() }
-        return hub.noteLoss(KernelError(.interrupted, "its graph has stopped during a replay"), at: lane.pipelineNode)
-      }
-      // The writer holds each offset back until the rows are durable.
-      defer {
-        for case let receipt? in ended.dropFirst().map(\.receipt) {
-          guard let writer else { break }
-          SubscriptionProgress.Receipt.current.withValue(receipt) { hub.deliver([], since: 0, to: writer.lane) }
-        }
-      }
+    let origin: RowOrigin? = pieces[0].block == nil ? nil : hub.monitor.withLock { lane.jointOrigin() }
+    for copy in copies { copy.pieces.removeFirst(copy.pieces.prefix { $0.isWritten }.count) }
+    let writtenCount: Int = pieces.prefix { $0.isWritten }.count
+    let ended: [DispatchLane.Block] = pieces[..<writtenCount].compactMap(\.block)
+    pieces.removeFirst(writtenCount)
+    let outcome: Result<Void, any Error> = Result {
       let merged: EngineResults = EngineResults()
       for part in parts { try merged.add(part) }
+      guard merged.rowCount > 0 else { return }
       let order: [Int]? = InputOrder.positions(of: keys)
       let columns: [Vector] =
         try order.map { order in try merged.columns.map { try $0.gather(order) } } ?? merged.columns
-      if let oldest { try lane.write(columns, as: oldest, hub.host.clock) }
+      _ = try origin.acting { try lane.target.cell.rowTarget?.append(columns) }
     }
+    try end(ended)
+    try outcome.get()
   }
 }

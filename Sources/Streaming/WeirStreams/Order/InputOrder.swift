@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirStorage
 import WeirTables
 
 /// A join whose results do not depend on the order between its inputs, if each of them is in the order of time.
@@ -94,6 +95,27 @@ final class InputOrder: Sendable {
     fed.bitwiseOr(bit, ordering: .relaxed)
     let time: Int64 = times.reduce(newest(input), max)
     if input == 0 { newestLeft.store(time, ordering: .relaxed) } else { newestRight.store(time, ordering: .relaxed) }
+  }
+
+  /// Notes the flags for one call of a step in a graph, or restores them in a replay. They change only between rounds.
+  @inline(never)
+  func settle(in hub: StreamHub) {
+    // A change that has begun before the round ends under the monitor.
+    if pending.load(ordering: .sequentiallyConsistent) != 0 { hub.monitor.withLock {} }
+    let flags: [Int64] = WriteRound.noting(.inputOrder) {
+      let bits: Int =
+        pending.load(ordering: .acquiring) | fed.load(ordering: .relaxed) << 4
+        | (owesTimers.load(ordering: .relaxed) ? 64 : 0) | (feedsWindows.load(ordering: .relaxed) ? 128 : 0)
+      return [Int64(bits), newest(0), newest(1), newestOfCopies.load(ordering: .relaxed)]
+    }
+    guard WriteRound.ofTask?.history != WriteRound.History.none, flags.count == 4 else { return }
+    pending.store(Int(flags[0] & 15), ordering: .relaxed)
+    fed.store(Int(flags[0] >> 4 & 3), ordering: .relaxed)
+    owesTimers.store(flags[0] & 64 != 0, ordering: .relaxed)
+    feedsWindows.store(flags[0] & 128 != 0, ordering: .relaxed)
+    newestLeft.store(flags[1], ordering: .relaxed)
+    newestRight.store(flags[2], ordering: .relaxed)
+    newestOfCopies.store(flags[3], ordering: .relaxed)
   }
 
   func beginReplay() {

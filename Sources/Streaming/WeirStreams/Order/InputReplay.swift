@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 
@@ -86,6 +87,10 @@ final class InputReplay {
   /// - Returns: whether that has ended the replay.
   func advance(in hub: StreamHub) -> Bool {
     guard endTime == nil else { return false }
+    if let rounds = node.owner?.rounds, rounds.journal != nil, rounds.isRunning.load(ordering: .sequentiallyConsistent)
+    {
+      return false
+    }
     var isRunning: Bool = false
     feeds.removeAll { feed in
       let progress: Progress = advance(feed, in: hub)

@@ -149,7 +149,7 @@ extension StreamHub {
   }
 
   /// - Parameter isFlushing: whether joins stop waiting for subscriptions that do not exist.
-  func advanceReplays(isFlushing: Bool = false) {
+  package func advanceReplays(isFlushing: Bool = false) {
     release(
       monitor.withLock {
         for replay in replays where isFlushing { replay.awaited = [] }
@@ -176,6 +176,9 @@ extension StreamHub {
         replays.removeAll { $0 === replay }
         monitor.wakeAll()
         return endedReplays()
+      }
+      if !replay.lanes.isEmpty || replay.node.lane != nil {
+        replay.origin.acting { _ = replay.node.owner?.rounds.passHeldRows() }
       }
       if let failure, let join = replay.join { notify("weir: the engine \(join.name) failed: \(failure.text)") }
     }

@@ -17,7 +17,11 @@ package final class PipelineOwner: Sendable {
   /// The number of its writes to replicated tables that no leader has confirmed at the first attempt.
   package let waitingWriteCount: Atomic<Int> = Atomic(0)
 
+  package let revision: Atomic<Int> = Atomic(0)
+  package let rounds: GraphRounds = GraphRounds()
   private let outputs: Mutex<(deadLetters: DeadLetters?, gates: [OutputGate])> = Mutex((nil, []))
+  /// The receivers of the results of parallel copies.
+  private let syncedReceivers: Mutex<Set<ObjectIdentifier>> = Mutex([])
 
   package init(of session: SessionContext) {
     user = StreamOwner(of: session)
@@ -28,16 +32,21 @@ package final class PipelineOwner: Sendable {
     hasAccount = { created == nil || users.user(name)?.created == created }
   }
 
+  /// The name of a subscription in the journal of the graph that is being built. A changed graph has another
+  /// `revision`, because its subscriptions may have swapped their names.
+  static func journalName(_ table: String, _ action: String) -> String {
+    journalName(table, action, revision: builder?.revision.load(ordering: .relaxed) ?? 0)
+  }
+
+  package static func journalName(_ table: String, _ action: String, revision: Int) -> String {
+    "\(table)/\(action)/\(revision)"
+  }
+
   /// The graph that builds its parts on the calling task. A handler that runs meanwhile is no part of that work.
   static var builder: PipelineOwner? { PipelineNode.current.value == nil ? current.value : nil }
 
   /// The graph for which the calling task works.
-  package static var ofTask: PipelineOwner? {
-    RetriedWrite.current?.owner ?? PipelineNode.current.value?.owner ?? builder
-  }
-
-  /// Whether the results of the calling task wait in memory if a table refuses them.
-  package static var keepsRefusedRows: Bool { RetriedWrite.current != nil || PipelineOutputs.member != nil }
+  package static var ofTask: PipelineOwner? { PipelineNode.current.value?.owner ?? builder }
 
   /// Set before the graph creates its engines.
   package var deadLetters: DeadLetters? {
@@ -52,6 +61,25 @@ package final class PipelineOwner: Sendable {
 
   package func gate(of target: EmbeddedValue) -> OutputGate? {
     gates.first { $0.target.cell.rowTarget === target.cell.rowTarget }
+  }
+
+  /// Called before the graph creates a parallel copy that writes to a step after its `sync`.
+  package func add(synced receiver: EmbeddedValue) {
+    if let key = receiver.cell.rowTarget.map({ ObjectIdentifier($0) }) {
+      syncedReceivers.withLock { _ = $0.insert(key) }
+    }
+  }
+
+  func isSynced(_ receiver: EmbeddedValue) -> Bool {
+    receiver.cell.rowTarget.map { ObjectIdentifier($0) }.map { key in syncedReceivers.withLock { $0.contains(key) } }
+      ?? false
+  }
+
+  /// Ends the reference cycles of a graph whose parts have ended.
+  package func release() {
+    guard rounds.release() else { return }
+    for marks in gates.compactMap(\.marks) { marks.keeper = nil }
+    deadLetters?.marks.keeper = nil
   }
 
   package func acting(_ body: () throws -> Void) throws { try Self.current.withValue(self, body) }
@@ -72,4 +100,9 @@ package final class PipelineOwner: Sendable {
 extension PipelineNode {
   /// Whether its graph has stopped its functions. A wait in a metric ends only with the task that runs it.
   var isStopping: Bool { owner?.cancellation.isRequested == true }
+}
+
+extension Table {
+  /// Whether it is a replicated stream table or a replicated MVCC table.
+  package var isInRaftGroup: Bool { isReplicated || sink?.publishesChanges == true }
 }

@@ -1,5 +1,7 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// Rows of one table that a worker is to write.
@@ -7,6 +9,8 @@ final class WriteQueue: Sendable {
   private let worker: PersistenceWorker
   fileprivate let files: StreamFiles
   let name: String
+  /// The reason why rows were lost when it was closed.
+  fileprivate let loss: Mutex<KernelError?> = Mutex(nil)
 
   fileprivate init(_ worker: PersistenceWorker, _ files: StreamFiles, _ name: String) {
     (self.worker, self.files, self.name) = (worker, files, name)
@@ -20,7 +24,7 @@ final class WriteQueue: Sendable {
   /// Adds rows, which are written later.
   /// - Parameter offset: the rows before it have been written when this returns.
   /// - Throws: `.io` while the disk refuses the rows that came before, `.interrupted`. Then these are not added.
-  func add(_ rows: MessageBlock, keeping offset: Int) throws { try worker.add(rows, keeping: offset, to: self) }
+  func add(_ rows: QueuedBlock, keeping offset: Int) throws { try worker.add(rows, keeping: offset, to: self) }
 
   /// Waits until everything is written.
   /// - Throws: `.io` when the disk refuses it, `.interrupted`.
@@ -29,6 +33,21 @@ final class WriteQueue: Sendable {
   /// Returns when the rows before an offset that wait now are written, however many follow them.
   /// - Throws: `.io` when the disk refuses them, `.interrupted`.
   func writeRows(before offset: Int = .max) throws { try worker.writeRows(before: offset, of: self) }
+
+  /// The offset after the last row that waits; 0 for none.
+  var queuedEnd: Int { worker.queuedEnd(of: self) }
+
+  /// The offset of the first row that waits; `Int.max` for none. The thread of the journals hears of the next write.
+  /// - Parameter journal: the one whose results do not count.
+  /// - Throws: the reason why the disk refuses these rows.
+  func writtenEnd(besides journal: PipelineJournal?, _ listener: JournalWriter, _ isHurried: Bool) throws -> Int {
+    try worker.writtenEnd(of: self, besides: journal, listener, isHurried)
+  }
+
+  /// Called after each attempt to write a journal for which results may be waiting.
+  func noteJournal(_ journal: PipelineJournal, failure: KernelError?) {
+    worker.noteJournal(journal, of: self, failure: failure)
+  }
 
   /// Waits until everything is written, or refused, and takes no more.
   /// - Returns: why rows were lost; nil where none was.
@@ -42,7 +61,7 @@ final class PersistenceWorker: @unchecked Sendable {
   /// What the worker knows of a queue.
   private struct Entry {
     let queue: WriteQueue
-    var blocks = BlockQueue<MessageBlock>()
+    var blocks = BlockQueue<QueuedBlock>()
     /// By the first offsets of the blocks.
     var origins = PendingOrigins()
     /// Why the first blocks could not be written. They are tried again for the scheduler, and for a task that waits.
@@ -53,12 +72,22 @@ final class PersistenceWorker: @unchecked Sendable {
     var isWriting = false
     /// Whether the last write has failed.
     var isRefused = false
+    /// Whether a task waits for results that are held.
+    var isUrged = false
+    /// Whether `failure` is that of their journal.
+    var hasJournalFailed = false
+    var listener: JournalWriter?
 
     /// Whether the first blocks may be taken for a write.
-    var isReady: Bool { !blocks.isEmpty && !isWriting && (failure == nil || isDue) }
+    var isReady: Bool {
+      !isWriting && (failure == nil || isDue) && blocks.waiting.first?.isHeld(isUrged: isUrged) == false
+    }
 
     func hasRows(before offset: Int) -> Bool { blocks.waiting.first.map { $0.offsets.lowerBound < offset } ?? false }
   }
+
+  /// The first blocks of a queue, with the positions that they bring.
+  private typealias Write = (blocks: [MessageBlock], positions: WritePositions)
 
   struct Status {
     let number: Int
@@ -115,14 +144,16 @@ final class PersistenceWorker: @unchecked Sendable {
 
   private static let stackBytes = 1 << 20
 
-  fileprivate func add(_ rows: MessageBlock, keeping offset: Int, to queue: WriteQueue) throws {
+  fileprivate func add(_ rows: QueuedBlock, keeping offset: Int, to queue: WriteQueue) throws {
     try monitor.withLock {
       try wait(for: queue) { !$0.hasRows(before: offset) && $0.blocks.rowCount < queueRowsMax }
       if let place = place(of: queue) {
         entries[place].blocks.append(rows)
-        entries[place].origins.add(RowOrigin.current, at: rows.offsets.lowerBound)
+        // No statement waits for the sync that a result needs.
+        if rows.journal == nil { entries[place].origins.add(RowOrigin.current, at: rows.offsets.lowerBound) }
       }
-      if !isLingering { monitor.wakeAll() }
+      // The journal wakes the thread, unless it has the entry already.
+      if !isLingering, !rows.isHeld(isUrged: true) { monitor.wakeAll() }
     }
   }
 
@@ -136,12 +167,11 @@ final class PersistenceWorker: @unchecked Sendable {
   /// The calling task writes the rows itself unless the thread is at it, because a write is quicker than a wake-up.
   fileprivate func writeRows(before offset: Int, of queue: WriteQueue) throws {
     var end: Int = offset
-    func takeBlocks() -> [MessageBlock]? {
+    func takeBlocks() -> Write? {
       guard let place = place(of: queue) else { return nil }
       end = min(end, entries[place].blocks.waiting.last?.offsets.upperBound ?? 0)
       guard entries[place].isReady, entries[place].hasRows(before: end) else { return nil }
-      entries[place].isWriting = true
-      return PersistenceWorker.together(entries[place].blocks.waiting)
+      return beginWrite(at: place)
     }
     while let blocks = monitor.withLock(takeBlocks) {
       StopFlag.watching(nil) { write(blocks, to: queue) }
@@ -158,7 +188,7 @@ final class PersistenceWorker: @unchecked Sendable {
     guard let owner = RowOrigin.current else { return }
     try monitor.withLock {
       while entries.contains(where: { $0.failure == nil && $0.origins.positions(of: owner) != nil }), !deadline.isOver {
-        endLingering()
+        for place in entries.indices where entries[place].origins.positions(of: owner) != nil { urge(place) }
         try Interruption.explaining { () throws(WaitFailure) in
           try monitor.waitInterruptibly(for: "the disk", until: deadline)
         }
@@ -178,7 +208,8 @@ final class PersistenceWorker: @unchecked Sendable {
       if let failure = entries[place].failure { throw failure }
       let isRetrying = retried != nil && entries[place].blocks.waiting.first?.offsets == retried
       if !isRetrying, isOver(entries[place]) { return }
-      endLingering()
+      urge(place)
+      if let failure = entries[place].failure { throw failure }
       try Interruption.explaining { () throws(WaitFailure) in try monitor.waitInterruptibly(for: "the disk") }
     }
     throw KernelError.value("the table \(queue.name) is not persisted any more")
@@ -188,6 +219,52 @@ final class PersistenceWorker: @unchecked Sendable {
     isAwaited = true
     if isLingering { monitor.wakeAll() }
   }
+
+  /// Has the first rows of a queue written at once.
+  private func urge(_ place: Int, wakesJournal: Bool = true) {
+    endLingering()
+    guard let first = entries[place].blocks.waiting.first, let journal = first.journal else { return }
+    if !exchange(&entries[place].isUrged, with: true) { monitor.wakeAll() }
+    guard wakesJournal, first.isHeld(isUrged: true), entries[place].failure == nil else { return }
+    journal.wantedEntry.max(first.entry, ordering: .sequentiallyConsistent)
+    entries[place].failure = journal.writer.wake(journal, isHurried: true)
+    entries[place].hasJournalFailed = entries[place].failure != nil
+  }
+
+  // MARK: Called by the thread of the journals
+
+  fileprivate func queuedEnd(of queue: WriteQueue) -> Int {
+    monitor.withLock { place(of: queue).flatMap { entries[$0].blocks.waiting.last?.offsets.upperBound } ?? 0 }
+  }
+
+  fileprivate func writtenEnd(
+    of queue: WriteQueue, besides journal: PipelineJournal?, _ listener: JournalWriter, _ isHurried: Bool
+  ) throws -> Int {
+    try monitor.withLock {
+      if let loss = queue.loss.withLock({ $0 }) { throw loss }
+      guard let place = place(of: queue),
+        let first = entries[place].blocks.waiting.first(where: { journal == nil || $0.journal !== journal })
+      else { return .max }
+      if let failure = entries[place].failure, !entries[place].hasJournalFailed || journal == nil { throw failure }
+      entries[place].listener = listener
+      if isHurried { urge(place, wakesJournal: false) }
+      return first.offsets.lowerBound
+    }
+  }
+
+  fileprivate func noteJournal(_ journal: PipelineJournal, of queue: WriteQueue, failure: KernelError?) {
+    monitor.withLock {
+      guard let place = place(of: queue), let first = entries[place].blocks.waiting.first, first.journal === journal
+      else { return }
+      let isRefused: Bool = failure != nil && first.isHeld(isUrged: true)
+      if isRefused || entries[place].hasJournalFailed { entries[place].failure = isRefused ? failure : nil }
+      entries[place].hasJournalFailed = isRefused
+      // A waiting task would hurry the journal again at once.
+      if isRefused || entries[place].isReady { monitor.wakeAll() }
+    }
+  }
+
+  // MARK: Queues
 
   private func place(of queue: WriteQueue) -> Int? { entries.firstIndex { $0.queue === queue } }
 
@@ -201,10 +278,15 @@ final class PersistenceWorker: @unchecked Sendable {
       while let place = place(of: queue), !entries[place].blocks.isEmpty,
         entries[place].failure == nil || entries[place].isWriting || retries.outlastsOutages.load(ordering: .relaxed)
       {
-        monitor.wait()
+        let hasFailed: Bool = entries[place].failure != nil
+        urge(place)
+        if hasFailed || entries[place].failure == nil { monitor.wait() }
       }
       defer { monitor.wakeAll() }
-      return place(of: queue).flatMap { entries.remove(at: $0).failure }
+      guard let entry = place(of: queue).map({ entries.remove(at: $0) }) else { return nil }
+      queue.loss.withLock { $0 = entry.failure }
+      entry.listener?.noteNews()
+      return entry.failure
     }
   }
 
@@ -213,15 +295,17 @@ final class PersistenceWorker: @unchecked Sendable {
   private func work() {
     var lingers = false
     while let (queue, blocks) = nextBlocks(lingers: lingers) {
-      lingers = !host.isSimulated && blocks.reduce(0) { $0 + $1.rowCount } < PersistenceWorker.fewRows
+      lingers = !host.isSimulated && blocks.blocks.reduce(0) { $0 + $1.rowCount } < PersistenceWorker.fewRows
       write(blocks, to: queue)
     }
   }
 
-  private func write(_ blocks: [MessageBlock], to queue: WriteQueue) {
+  private func write(_ rows: Write, to queue: WriteQueue) {
     var failure: KernelError?
-    do { try queue.files.append(try MessageBlock.joined(blocks)) } catch { failure = KernelError(converting: error) }
-    end(queue, blocks, failure)
+    do { try queue.files.append(try MessageBlock.joined(rows.blocks), with: rows.positions) } catch {
+      failure = KernelError(converting: error)
+    }
+    end(queue, rows.blocks, failure)
   }
 
   /// After a write of fewer rows, the next ones gather for a millisecond: a write for each would dominate.
@@ -229,7 +313,7 @@ final class PersistenceWorker: @unchecked Sendable {
 
   /// Waits for rows.
   /// - Returns: nil when there is no table any more, which ends the thread.
-  private func nextBlocks(lingers: Bool) -> (WriteQueue, [MessageBlock])? {
+  private func nextBlocks(lingers: Bool) -> (WriteQueue, Write)? {
     monitor.withLock {
       if lingers, !isAwaited, entries.allSatisfy({ $0.blocks.rowCount < PersistenceWorker.fewRows }) {
         isLingering = true
@@ -238,11 +322,9 @@ final class PersistenceWorker: @unchecked Sendable {
       }
       while !entries.isEmpty {
         if let place = entries.firstIndex(where: \.isReady) {
-          var entry = entries.remove(at: place)
-          entry.isWriting = true
-          entries.append(entry)
+          entries.append(entries.remove(at: place))
           isAwaited = false
-          return (entry.queue, PersistenceWorker.together(entry.blocks.waiting))
+          return (entries[entries.count - 1].queue, beginWrite(at: entries.count - 1))
         }
         monitor.wait()
       }
@@ -251,15 +333,23 @@ final class PersistenceWorker: @unchecked Sendable {
     }
   }
 
-  /// The first blocks, as many as are written at once.
-  private static func together(_ blocks: ArraySlice<MessageBlock>) -> [MessageBlock] {
+  /// Takes the first blocks of a queue, as many as are written at once.
+  private func beginWrite(at place: Int) -> Write {
+    entries[place].isWriting = true
+    let isUrged: Bool = exchange(&entries[place].isUrged, with: false)
+    let waiting: ArraySlice<QueuedBlock> = entries[place].blocks.waiting
     var (together, rowCount) = ([MessageBlock](), 0)
-    for block in blocks {
-      if let first = together.first, rowCount >= rowsTogether || first.names != block.names { break }
-      together.append(block)
+    for block in waiting {
+      if let first = together.first,
+        rowCount >= Self.rowsTogether || first.names != block.rows.names || block.isHeld(isUrged: isUrged)
+      {
+        break
+      }
+      together.append(block.rows)
       rowCount += block.rowCount
     }
-    return together
+    let later: ArraySlice<QueuedBlock> = waiting.dropFirst(together.count)
+    return (together, QueuedBlock.positions(after: waiting.prefix(together.count), before: later))
   }
 
   private static let rowsTogether = 1 << 16
@@ -274,6 +364,8 @@ final class PersistenceWorker: @unchecked Sendable {
       if failure == nil { _ = entries[place].blocks.take(blocks.count) }
       entries[place].origins.remove(before: entries[place].blocks.waiting.first?.offsets.lowerBound ?? .max)
       entries[place].failure = failure
+      entries[place].hasJournalFailed = false
+      entries[place].listener.take()?.noteNews()
       entries[place].isWriting = false
       // Otherwise a slow write would be repeated without a pause.
       entries[place].isDue = false

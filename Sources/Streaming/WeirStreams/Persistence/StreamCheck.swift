@@ -9,6 +9,7 @@ package enum StreamCheck {
 
   package static func run(_ check: HomeCheck) throws {
     let disk = check.disk
+    for folder in ["streamlog", "streamGraphs"] { try JournalFiles.check(in: check.path(folder), check) }
     // `persistenceDir` may name another folder, which only the inventory knows.
     let listed = try Inventory(of: check.directory, on: disk).paths(named: StreamSchema.fileName).map(FilePath.parent)
     for table in Set(try disk.paths(in: check.path("persistence"), of: .directory) + listed).sorted() {
@@ -27,6 +28,7 @@ package enum StreamCheck {
     guard try disk.exists(schema(in: table)) else { throw FilePlace(schema(in: table)).missing }
     _ = try StreamSchema.read(table, on: disk)
     try SegmentedLog.verify(in: table, on: disk)
+    try StreamPositions.verify(in: table, on: disk)
     guard let copy = try DamagedLogCopy.all(in: table, on: disk).first else { return }
     throw KernelError(.io, "it was opened with damage (\(try copy.damage)); \(advice(for: copy))")
   }
@@ -42,6 +44,7 @@ package enum StreamCheck {
       try Inventory(of: check.directory, on: check.disk).remove(schema(in: table))
       return try rescue.leaveOut(table, consequence: "lost with all its rows")
     }
+    try StreamPositions.reset(in: table, on: check.disk)
     let log = rescue.makeLogRescue()
     let now = rescue.clock.wallNanoseconds()
     let copies: [DamagedLogCopy] = try DamagedLogCopy.all(in: table, on: check.disk)

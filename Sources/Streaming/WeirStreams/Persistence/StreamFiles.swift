@@ -16,6 +16,7 @@ final class StreamFiles: @unchecked Sendable {
   /// Keeps other processes away; nil when the table has let go of its files.
   private var lock: (any FileLock)?
   private let log: SegmentedLog
+  private var positions: StreamPositions
   /// The columns of the table, without rows.
   private var shape: TableSnapshot
   /// Called when the schema has been replaced. It is set before the table is shared.
@@ -56,6 +57,7 @@ final class StreamFiles: @unchecked Sendable {
       return try hasTable && preservesDamage ? DamagedLogCopy.preserving(directory, on: disk, by: open) : open()
     }
     firstNewOffset = log.endOffset
+    positions = try StreamPositions(of: log, on: disk)
   }
 
   /// Runs steps that may make or remove a table. An error after the table has come or gone has an unknown outcome.
@@ -93,18 +95,23 @@ final class StreamFiles: @unchecked Sendable {
   /// Offsets of the rows that are there.
   var offsets: Range<Int> { monitor.withLock { log.firstOffset..<log.endOffset } }
 
+  var writtenPositions: WritePositions { monitor.withLock { positions.all } }
+
   /// Adds rows behind the others.
+  /// - Parameter added: the positions that the rows bring. They make the write one entry, so that it is atomic.
   /// - Throws: `.io`; then none was added.
-  func append(_ block: MessageBlock) throws {
+  func append(_ block: MessageBlock, with added: WritePositions = WritePositions()) throws {
     try monitor.withLock {
       try dropOldEntries()
-      let entryRows = max(StreamFiles.entryRows, block.rowCount / RecordLog.recordsMax + 1)
+      if !added.isEmpty { try positions.prepare(log) }
+      let entryRows = max(StreamFiles.entryRows, block.rowCount / (added.isEmpty ? RecordLog.recordsMax : 1) + 1)
       let entries = try stride(from: 0, to: block.rowCount, by: entryRows).map { first in
         let count = min(entryRows, block.rowCount - first)
-        return (count, try encode(block.columns.map { $0.slice(first, count) }))
+        return (count, try encode(block.columns.map { $0.slice(first, count) }, added))
       }
       // The index lists only synced rows, and needs one of each file to notice the loss of that file.
       try log.append(entries, syncs: options.syncsWrites || log.isAtStartOfFile)
+      positions.add(added, byteCount: entries.reduce(0) { $0 + $1.1.count }, to: log)
       WrittenRows.persistedStreams.add(block.rowCount)
     }
     didAppend()
@@ -168,6 +175,8 @@ final class StreamFiles: @unchecked Sendable {
   func dropOldFiles() throws { try monitor.withLock { try dropOldEntries() } }
 
   private func dropOldEntries() throws {
+    // On a full disk, retention has to go on. The entries that stay have the positions of their writers.
+    if positions.isDue, lock != nil { try? positions.save(log) }
     let now = Expiry.removalTime(at: host.clock.wallNanoseconds())
     try log.dropFiles(endedBefore: now - options.retentionNanoseconds)
   }
@@ -184,14 +193,20 @@ final class StreamFiles: @unchecked Sendable {
   private static let plain: UInt8 = 0
   private static let compressed: UInt8 = 1
 
-  private func encode(_ columns: [Vector]) throws -> [UInt8] {
+  private func encode(_ columns: [Vector], _ added: WritePositions) throws -> [UInt8] {
     var body = ByteEncoder()
     let encoded = try columns.map { try EncodedColumn($0) }
     body.reserveCapacity(encoded.reduce(0) { $0 + $1.byteCount + 64 })
     body.add(UInt32(columns.count))
     for column in encoded { column.encode(into: &body) }
     var encoder = ByteEncoder()
-    if options.isCompressed, let block = body.bytes.withUnsafeBytes({ LZ4Block.compress($0) }) {
+    if !added.isEmpty {
+      encoder.add(StreamPositions.entryKind)
+      added.encode(into: &encoder)
+    }
+    if options.isCompressed, body.bytes.count < Int32.max,
+      let block = body.bytes.withUnsafeBytes({ LZ4Block.compress($0) })
+    {
       encoder.add(StreamFiles.compressed)
       encoder.add(UInt32(body.bytes.count))
       encoder.add(block)
@@ -206,7 +221,11 @@ final class StreamFiles: @unchecked Sendable {
     let place = FilePlace(directory)
     let columns = try entry.bytes.withUnsafeBytes { bytes in
       var decoder = ByteDecoder(bytes, at: place)
-      let encoding = try decoder.number(UInt8.self)
+      var encoding = try decoder.number(UInt8.self)
+      if encoding == StreamPositions.entryKind {
+        _ = try WritePositions(from: &decoder)
+        encoding = try decoder.number(UInt8.self)
+      }
       if encoding == StreamFiles.plain { return try decodeColumns(decoder.rest(), place) }
       guard encoding == StreamFiles.compressed else { throw place.newer("the unknown compression \(encoding)") }
       let count = Int(try decoder.number(UInt32.self))

@@ -1,15 +1,20 @@
+import Synchronization
+import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// Keeps the rows of a stream table on disk: the sink of its changes.
-final class TablePersistence: ChangeSink, RowLog {
+final class TablePersistence: ChangeSink, RowLog, PositionedTable {
   let name: String
   let options: PersistenceOptions
   let files: StreamFiles
   /// Nil for a table whose appends return when their rows are written.
   let queue: WriteQueue?
   /// Threads whose rows wait for the disk bring them there together.
-  let waiting: AppendQueue?
+  private let appends: AppendQueue?
+  /// They include the rows in the queue.
+  private let positions: Mutex<WritePositions>
   /// The most rows that a restart brings back into memory; nil for all.
   let loadedRows: Int?
   /// The steps that an acknowledgement waits for; nil for one that the options do not ask for.
@@ -19,28 +24,55 @@ final class TablePersistence: ChangeSink, RowLog {
   init(_ name: String, _ options: PersistenceOptions, _ files: StreamFiles, _ queue: WriteQueue?, loadedRows: Int?) {
     self.loadedRows = loadedRows
     (self.name, self.options, self.files, self.queue) = (name, options, files, queue)
-    waiting = !options.isAsynchronous && options.syncsWrites ? AppendQueue() : nil
+    positions = Mutex(files.writtenPositions)
+    appends = !options.isAsynchronous && options.syncsWrites ? AppendQueue() : nil
     writing = options.delaysAnswers && queue != nil ? LogFlush { [weak queue] in try queue?.writeRows() } : nil
     syncing = options.delaysAnswers && options.syncsSoon ? LogFlush { [weak files] in try files?.sync() } : nil
   }
 
   var isDurable: Bool { true }
   var version: Int { 0 }
+  /// The rows of a pipeline go alone, because they have a mark.
+  var waiting: AppendQueue? { appends != nil && WriteRound.ofTask == nil ? appends : nil }
+
+  func position(of writer: UInt64) -> WritePosition? { positions.withLock { $0[writer] } }
+
+  func willChange() throws { if queue == nil { try WriteRound.ofTask?.awaitJournal() } }
+
+  func admit(_ step: inout TableStep) throws -> Bool {
+    guard let round = WriteRound.ofTask, step.operation.isInsert else { return true }
+    step.mark = try mark(in: round, adding: step.addedRows)
+    return step.mark != nil
+  }
+
+  /// - Returns: nil for rows that it has from an earlier run.
+  private func mark(in round: WriteRound, adding rows: @autoclosure () -> [Vector]?) throws -> WriteMark? {
+    let mark: WriteMark = try round.mark(for: self, adding: rows(), queue == nil ? .atCommit : .afterQueue)
+    // The pipeline has looked at the position for a mark that it gives.
+    return round.given == nil && round.repeats(mark, in: positions.withLock { $0 }) ? nil : mark
+  }
 
   static func commit(_ steps: [TableStep]) throws {
     for step in steps {
       guard let persistence = step.table.sink as? TablePersistence else { continue }
       PipelineOutputs.member?.outputs.noteWrite(to: step.table, at: step.next.firstOffset + step.firstAdded)
       if case .addColumn = step.operation { try persistence.files.widen(to: step.next) }
-      if let rows = MessageBlock(addedBy: step) { try persistence.write(rows, keeping: step.next.firstOffset) }
+      guard let rows = MessageBlock(addedBy: step) else { continue }
+      try persistence.write(rows, marks: step.mark.map { [$0] } ?? [], keeping: step.next.firstOffset)
     }
   }
 
   var rowLog: (any RowLog)? { self }
 
-  func commit(_ rows: RowChanges, of table: Table, keeping offset: Int) throws {
+  func commit(_ rows: RowChanges, of table: Table, keeping offset: Int) throws -> Bool {
+    var marks: [WriteMark] = []
+    if let round = WriteRound.ofTask {
+      guard let mark = try mark(in: round, adding: rows.added) else { return false }
+      marks = [mark]
+    }
     PipelineOutputs.member?.outputs.noteWrite(to: table, at: rows.firstAdded)
-    try write(MessageBlock(rows), keeping: offset)
+    try write(MessageBlock(rows), marks: marks, keeping: offset)
+    return true
   }
 
   /// Whether the rows before an offset would outlive a power failure.
@@ -61,9 +93,23 @@ final class TablePersistence: ChangeSink, RowLog {
 
   /// - Parameter offset: that of the first row that stays in memory. The rows before it are written when this returns.
   /// - Throws: `.io`, `.interrupted`; then the rows are not written, and will not be.
-  fileprivate func write(_ rows: MessageBlock, keeping offset: Int) throws {
-    if let queue { try queue.add(rows, keeping: offset) } else { try files.append(rows) }
-    guard let writes = SessionWrites.current else { return }
+  fileprivate func write(_ rows: MessageBlock, marks: [WriteMark], keeping offset: Int) throws {
+    let round: WriteRound? = marks.isEmpty ? nil : WriteRound.ofTask
+    let journal: PipelineJournal? = round?.journal.map { unsafeDowncast($0 as AnyObject, to: PipelineJournal.self) }
+    if let queue {
+      let entry: Int = round?.neededEntry ?? 0
+      journal?.noteQueued(in: self)
+      try queue.add(
+        QueuedBlock(rows: rows, marks: marks, round: round, journal: journal, entry: entry), keeping: offset)
+      journal?.want(entry)
+    } else {
+      var added: WritePositions = WritePositions()
+      for mark in marks { added.add(mark) }
+      try files.append(rows, with: added)
+      journal?.noteUnsynced(files) { [files] in try files.sync() }
+    }
+    if !marks.isEmpty { positions.withLock { all in for mark in marks { all.add(mark) } } }
+    guard journal == nil, let writes = SessionWrites.current else { return }
     if let writing { writes.note(write: writing) }
     if let syncing { writes.note(sync: syncing) }
   }
@@ -74,6 +120,7 @@ private final class PendingRows: DeferredChange {
   private let table: Table
   private let persistence: TablePersistence
   private var blocks: [MessageBlock] = []
+  private var marks: [WriteMark] = []
 
   init(of table: Table, _ persistence: TablePersistence) { (self.table, self.persistence) = (table, persistence) }
 
@@ -82,6 +129,7 @@ private final class PendingRows: DeferredChange {
       throw KernelError.unsupported("the columns of a persisted stream table cannot be changed in a `transaction`")
     }
     if let rows = MessageBlock(addedBy: step) { blocks.append(rows) }
+    if let mark = step.mark { marks.append(mark) }
   }
 
   func forget() {
@@ -96,7 +144,8 @@ private final class PendingRows: DeferredChange {
       throw KernelError.unsupported("a `transaction` cannot add rows to several persisted stream tables")
     }
     for change in changes {
-      try change.persistence.write(try MessageBlock.joined(change.blocks), keeping: change.table.snapshot.firstOffset)
+      try change.persistence.write(
+        try MessageBlock.joined(change.blocks), marks: change.marks, keeping: change.table.snapshot.firstOffset)
     }
   }
 }

@@ -43,6 +43,7 @@ final class HandlerRunner: @unchecked Sendable {
   private let feedsScripts: Bool
   /// See `BuiltColumns`.
   private let columnCountMax: Int
+  private let endOffset: Int
   /// The user who has subscribed.
   let user: String
 
@@ -52,7 +53,9 @@ final class HandlerRunner: @unchecked Sendable {
     user = session.principal.identity.name
     lineage = RowLineage(of: request.table)
     columnCountMax = BuiltColumns.count(of: request.actionName)
+    endOffset = BuiltColumns.endOffset(of: request.actionName)
     if case .function = request.handler { isScript = Atomic(true) } else { isScript = Atomic(false) }
+    if case .function = request.handler { mayLookAtTables = true } else { mayLookAtTables = false }
     feedsScripts =
       if case .target(let value) = request.handler { value.cell.rowTarget is any ReportingEngine } else { false }
     self.session = SessionFactory(inheriting: session).makeSession(
@@ -67,6 +70,9 @@ final class HandlerRunner: @unchecked Sendable {
   var appendsToDatabase: Bool { hasDatabaseTarget.load(ordering: .relaxed) }
 
   var mayRunScript: Bool { isScript.load(ordering: .relaxed) }
+  /// As `mayRunScript`, but the same at the first call as at later ones.
+  let mayLookAtTables: Bool
+
   var hasFilter: Bool { filter != nil }
   /// Empty for rows that are not told apart by a column.
   var filterColumn: String { if case .column(let filter)? = filter?.filter { filter.column } else { "" } }
@@ -81,6 +87,12 @@ final class HandlerRunner: @unchecked Sendable {
 
   /// - Throws: what the handler throws.
   func handle(_ rows: WaitingRows) throws {
+    guard rows.lastOffset < endOffset else {
+      if rows.offsets.lowerBound < endOffset {
+        try handle(WaitingRows(rows.block(of: source).clamped(to: 0..<endOffset)))
+      }
+      return
+    }
     guard rows.columnCount <= columnCountMax else {
       let block: MessageBlock = rows.block(of: source)
       let (names, columns) = (block.names.prefix(columnCountMax), block.columns.prefix(columnCountMax))
@@ -181,6 +193,7 @@ final class HandlerRunner: @unchecked Sendable {
         session.batch = (topic, EmbeddedValue(slab[0].copy()))
       }
       defer { session.batch = nil }
+      session.seedForRound()
       do { _ = try session.callFromOutside(function, slab.cells, count: slab.count) } catch {
         throw session.reportingFailure(error)
       }

@@ -121,6 +121,13 @@ final class OffsetFolder: @unchecked Sendable {
     }
   }
 
+  /// The directory of the journal of a topic, beside its offset.
+  func journalPath(of topic: String) -> String { FilePath.join(directory, key(of: topic).text + JournalFiles.ending) }
+
+  func journalPaths(ofTable table: String) throws -> [String] {
+    try names(ofTable: table).map { FilePath.join(directory, $0 + JournalFiles.ending) }
+  }
+
   // MARK: Offsets
 
   /// - Parameter syncs: whether an offset is to outlive the machine, and not the process alone.

@@ -1,6 +1,7 @@
 import WeirHost
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 // The way of the rows: from the thread that appends them into the queue of each subscription, and from there to the
@@ -242,7 +243,7 @@ extension StreamHub {
   private func carryOut(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
     PipelineNode.current.withValue(subscription.pipelineNode) {
       subscription.stepOrigin.acting {
-        let outcome = subscription.misfits.collecting { run(step, for: subscription) }
+        let outcome = WriteRound.acting(in: nil) { subscription.misfits.collecting { run(step, for: subscription) } }
         guard let (count, refusal) = subscription.misfits.take() else { return outcome }
         return countingMisfits(count, ScriptError(refusal, at: .none), in: outcome, of: subscription)
       }
@@ -280,14 +281,18 @@ extension StreamHub {
       case .handle(let blocks):
         let block = try MessageBlock.joined(blocks)
         rows = Subscription.HandledRows(block)
-        try progress.handle(upTo: block.lastOffset, as: node) { try subscription.runner.handle(WaitingRows(block)) }
+        try progress.handle(upTo: block.lastOffset, as: node) {
+          try subscription.runRound(block.offsets) { try subscription.runner.handle(WaitingRows(block)) }
+        }
       case .message(let message):
         rows = Subscription.HandledRows(message)
-        try progress.handle(upTo: message.lastOffset, as: node) { try subscription.runner.handle(message) }
+        try progress.handle(upTo: message.lastOffset, as: node) {
+          try subscription.runRound(message.offsets) { try subscription.runner.handle(message) }
+        }
       case .tick(let offset):
         try subscription.runner.handle(WaitingRows(try MessageBlock(without: subscription.table, offset: offset)))
       }
-      guard node.isMember.load(ordering: .relaxed), let refusal = node.outputs.takeFailure() else {
+      guard node.isMember.load(ordering: .relaxed) || node.owner != nil, let refusal = node.outputs.takeFailure() else {
         return .handled(rows)
       }
       // The scheduler of retries reports rows that wait.
@@ -296,7 +301,9 @@ extension StreamHub {
     } catch {
       let error = ScriptError(error, at: .none)
       // Such a batch has reached only a part of the pipeline, and would pass in a replay.
-      if case .stop(let reason) = FailureClass(of: error), reason == .storage || subscription.hasDurableSource {
+      if case .stop(let reason) = FailureClass(of: error), node.owner == nil,
+        reason == .storage || subscription.hasDurableSource
+      {
         noteIncompleteBatch(error, at: node)
       }
       node.noteFailedRows(error)

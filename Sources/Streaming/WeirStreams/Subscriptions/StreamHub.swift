@@ -36,6 +36,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// Whether threads that append rows call the handlers themselves.
   var isSynchronous: Bool { schedule.isSynchronous }
   let offsetFolder: OffsetFolder
+  let journals: JournalWriter
   private(set) weak var site: Site?
   package let retries: RetryScheduler
   /// The nodes whose outputs have refused rows, apart from those of writers.
@@ -67,6 +68,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     limits = try StreamLimits(session.site.settings.configuration)
     notify = session.site.settings.notify
     offsetFolder = OffsetFolder(of: session.site)
+    journals = JournalWriter(on: session.site.host, monitor, retries, notify: session.site.settings.notify)
     site = session.site
     schedule = SubscriptionSchedule(limits)
     workers = (0..<limits.workerCount).map(StreamWorker.init(number:))
@@ -137,7 +139,12 @@ package final class StreamHub: SiteService, @unchecked Sendable {
           "Subscription to table \(request.tableName) already exists on this node. "
             + "Change an actionName or cancel the existing subscription first. RefId: S03002")
       }
-      let worker = request.options.readerRowsMax == nil ? worker(for: request.options.hash) : StreamWorker(number: -1)
+      // A graph does one round at a time, so a second worker would only wait.
+      let rounds: GraphRounds? = PipelineOwner.builder?.rounds
+      let worker =
+        request.options.readerRowsMax == nil
+        ? rounds?.worker ?? worker(for: request.options.hash) : StreamWorker(number: -1)
+      rounds?.worker = worker
       // The engines of a live pipeline have got the rows of a former subscription, whatever offset is stored.
       former = endedSubscriptions.first { $0.topic == topic }
       let progress =
@@ -156,6 +163,10 @@ package final class StreamHub: SiteService, @unchecked Sendable {
         ?? (request.offset == MessageBlock.stored ? subscription.progress.next : request.offset)
       let start = try request.remote?.open(from: first) ?? first
       let end: Int = request.remote?.storedEnd ?? request.table.endOffset
+      let journal: PipelineJournal? = try openJournal(for: request, topic: topic, store)
+      journal?.syncCheckpoint = { [progress = subscription.progress] in _ = try progress.durableOffset() }
+      subscription.progress.journal.withLock { $0 = journal }
+      monitor.withLock { subscription.journal = journal }
       let hasStoredRows: Bool = start != MessageBlock.latest && max(start, 0) < end
       let feeds: [InputReplay.Feed] = willOpen(subscription, hasStoredRows: hasStoredRows)
       defer { didOpen(feeds) }
@@ -163,6 +174,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       try request.table.observe(with: subscription) {
         firstOffset = try begin(subscription, at: start, $0, replacing: former)
       }
+      try journal?.removeOutdatedFiles()
       try store?.begin(at: firstOffset)
       try storeStart(firstOffset, ofFollower: request, subscription.progress)
       request.remote?.begin { [self, weak subscription] error in
@@ -173,6 +185,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       monitor.withLock { forget(subscription) }
       removeEndedSubscriptions { $0 === subscription && former == nil }
       request.table.remove(subscription)
+      subscription.journal?.abandon()
       throw error
     }
     if isSynchronous { deliverHere() }
@@ -193,7 +206,10 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   }
 
   /// The last offset that was stored for a topic; nil for none.
-  func processedOffset(of topic: String) throws -> Int? { try offsetFolder.stored(topic) }
+  func processedOffset(of topic: String) throws -> Int? {
+    if !Self.isInsideNode { try monitor.withLock { topics[topic]?.journal }?.settleIfPossible() }
+    return try offsetFolder.stored(topic)
+  }
 
   /// A removed offset makes a pipeline count its rows again, so only a user who may read them removes another's.
   /// - Throws: `<NoPrivilege>`
@@ -215,12 +231,14 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     }
     let present: String = offsetFolder.presentName(of: topic)
     removeEndedSubscriptions { $0.topic == topic || $0.topic == present }
+    try journals.removeFiles(in: offsetFolder.journalPath(of: topic))
     return try offsetFolder.remove(topic)
   }
 
   /// - Precondition: the table has no subscriptions.
   func removeOffsets(ofTable table: String) throws {
     removeEndedSubscriptions { $0.tableName == table }
+    for path in try offsetFolder.journalPaths(ofTable: table) { try journals.removeFiles(in: path) }
     try offsetFolder.removeAll(ofTable: table)
   }
 
@@ -245,7 +263,12 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   ) throws -> Int {
     let files = (subscription.table.sink as? TablePersistence)?.files
     let first = try StreamHub.firstOffset(offset, of: subscription.table, table)
+    let end: Int = subscription.remote?.storedEnd ?? table.firstOffset + table.rowCount
+    let ends: [Int] =
+      subscription.journal?.resume(at: first, stored: subscription.progress.store?.offset, end: end) ?? []
     monitor.withLock {
+      subscription.repeatBatches(endingAt: ends)
+      subscription.roundOffset = first - 1
       subscription.progress.begin(at: first)
       subscription.begunOffset = first - 1
       if subscription.isActive, !subscription.hasReader {
@@ -369,8 +392,15 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     subscription.remote?.end()
     try awaitLastCall(of: subscription, queuedRowCount: queuedRowCount)
     releaseOffsets()
+    // A handler that unsubscribes itself stores its last offset afterwards.
+    if !StreamHub.isInsideNode, let journal = subscription.journal {
+      try journal.settleIfPossible()
+      journal.forgetReceipts()
+    }
     if !StreamHub.isInsideNode { try wait(looksAtClock: false) { !subscription.progress.awaitsReceivers } }
     try awaitCheckpoints(of: subscription.pipelineNode, storesOffsets: true)
+    // After a failure of the disk, the journal goes on trying, and has reported that.
+    if !StreamHub.isInsideNode { try? subscription.journal?.close() }
     return true
   }
 

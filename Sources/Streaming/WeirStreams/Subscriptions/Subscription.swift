@@ -73,6 +73,14 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   private let hub: StreamHub
   let progress: SubscriptionProgress
   let pipelineNode: PipelineNode
+  /// Nil in a graph, which has one journal for all its subscriptions. It is set before the first step.
+  var journal: PipelineJournal?
+  /// The offset of the last row of its last round in a graph. Only rounds use it.
+  var roundOffset = -1
+  /// The ends of the batches of an earlier run: those that the arriving rows and the steps have yet to pass.
+  private var splits: ArraySlice<Int> = []
+  private var repeatedEnds: ArraySlice<Int> = []
+  private var receivedEnd = 0
   /// Whether the rows of its table outlive this site. Such a table ends one pipeline and begins the next.
   let hasDurableSource: Bool
 
@@ -142,7 +150,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     (self.topic, tableName, actionName) = (topic, request.tableName, request.actionName)
     (table, options, remote) = (request.table, request.options, request.remote)
     (self.runner, self.worker, self.hub, self.progress) = (runner, worker, hub, progress)
-    (pipelineNode, self.hasDurableSource) = (PipelineNode(hub), hasDurableSource)
+    pipelineNode = PipelineNode(hub, named: PipelineOwner.journalName(request.tableName, request.actionName))
+    self.hasDurableSource = hasDurableSource
     isReplayed = hasDurableSource && (request.offset == MessageBlock.stored || pipelineNode.owner != nil)
     queueRowsMax = request.options.readerRowsMax ?? hub.limits.queueRowsMax
     (lastCall, number) = (hub.now, hub.nextArrival())
@@ -244,7 +253,40 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     reader.wake()
   }
 
+  /// Makes the next batches end at some offsets.
+  /// - Precondition: no rows have come yet.
+  func repeatBatches(endingAt ends: [Int]) { (splits, repeatedEnds) = (ends[...], ends[...]) }
+
   private func receive(_ rows: WaitingRows) {
+    guard !splits.isEmpty else { return enqueue(rows) }
+    let block: MessageBlock = rows.block(of: table)
+    var first: Int = block.offsets.lowerBound
+    while first < block.offsets.upperBound {
+      splits = splits.drop { $0 <= first }
+      var part: MessageBlock = block.clamped(to: first..<(splits.first ?? .max))
+      part.arrival = rows.arrival
+      first = part.offsets.upperBound
+      enqueue(WaitingRows(part))
+    }
+  }
+
+  /// The end of the batch of an earlier run in which the first waiting rows were; nil for new rows.
+  private var repeatedEnd: Int? {
+    guard !repeatedEnds.isEmpty, let first = ready.waiting.first else { return nil }
+    repeatedEnds = repeatedEnds.drop { $0 <= first.lastOffset }
+    return repeatedEnds.first
+  }
+
+  /// The offsets of the next calls of the handler, as far as they are known.
+  func upcomingOffsets(atMost count: Int) -> [Range<Int>] {
+    hub.monitor.withLock {
+      let isAlone: Bool = pipelineNode.pipeline?.nodes.count { $0.subscription != nil } ?? 1 == 1
+      return options.batchRows == 0 && isAlone ? ready.waiting.prefix(count).map(\.offsets) : []
+    }
+  }
+
+  private func enqueue(_ rows: WaitingRows) {
+    receivedEnd = rows.lastOffset + 1
     if runner.hasFilter { arrived.append(rows) } else { ready.append(rows, joins: options.batchRows > 0) }
   }
 
@@ -280,6 +322,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     let step = step(at: now, isFlushing: isFlushing)
     server = step == nil ? nil : worker
     guard let step else { return nil }
+    if pipelineNode.owner != nil { pipelineNode.pipeline?.visitCount += 1 }
     switch step {
     case .load: stepArrivals = 0..<1
     case .filter(let block):
@@ -329,6 +372,9 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     let isTime = now - lastCall >= options.throttleNanoseconds
     if isDue(isLate: isFlushing || isTime) {
       lastCall = now
+      if let end = repeatedEnd {
+        return .handle(ready.take(ready.waiting.prefix { $0.lastOffset < end }.count).map { $0.block(of: table) })
+      }
       if !joinsBatches, !hasReader { return .message(ready.takeFirst()) }
       return .handle(ready.take(dueCount).map { $0.block(of: table) })
     }
@@ -345,12 +391,15 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   func hasWork(isFlushing: Bool) -> Bool { history != nil || !arrived.isEmpty || isDue(isLate: isFlushing) }
 
   /// When there is something to do though no rows come.
-  var nextTime: Int64? { options.triggersByTime || !ready.isEmpty ? lastCall + options.throttleNanoseconds : nil }
+  var nextTime: Int64? {
+    options.triggersByTime || !ready.isEmpty && repeatedEnd == nil ? lastCall + options.throttleNanoseconds : nil
+  }
 
   /// Whether the handler gets rows now: with `batchSize` when there are so many.
   /// - Parameter isLate: rows have waited long enough for others.
   private func isDue(isLate: Bool) -> Bool {
     guard !ready.isEmpty else { return false }
+    if let end = repeatedEnd { return receivedEnd >= end || sourceFailure != nil }
     return isLate || options.batchRows == 0 || ready.rowCount >= options.batchRows || sourceFailure != nil
       || pipelineNode.isDraining
   }

@@ -37,6 +37,8 @@ final class SubscriptionProgress: @unchecked Sendable {
   /// Whether the checkpoints of its Raft group have taken over the offset.
   private let isLeased = Atomic<Bool>(false)
   private var followsCheckpoints: Bool { hasFile || isLeased.load(ordering: .relaxed) }
+  /// Hears of each stored offset. It is set before the first batch of a subscription.
+  let journal = Mutex<PipelineJournal?>(nil)
   private let monitor = Monitor()
   private var receipts: [Receipt] = []
   /// The receipts that have `releaseWithheld` as a holder.
@@ -79,7 +81,8 @@ final class SubscriptionProgress: @unchecked Sendable {
   func handle(upTo offset: Int, as node: PipelineNode, _ body: () throws -> Void) throws {
     var isHandled = true
     defer { if isHandled { handledOffset.store(offset, ordering: .relaxed) } }
-    guard store != nil else { return try body() }
+    // The checkpoints of a graph store all its offsets.
+    guard store != nil, node.owner?.rounds.journal == nil else { return try body() }
     let receipt: Receipt = addReceipt()
     let outcome: Result<Void, any Error> = Result { try Receipt.current.withValue(receipt, body) }
     // The engines may have taken the rows of a call that fails, so a checkpoint passes them too.
@@ -142,7 +145,7 @@ final class SubscriptionProgress: @unchecked Sendable {
       guard pauseCount == 0 else { return pausedOffset = max(pausedOffset, offset) }
       guard offset >= 0 else { return }
       try store?.store(offset)
-      storedOffset.store(offset, ordering: .relaxed)
+      noteStored(offset)
     }
   }
 
@@ -152,7 +155,7 @@ final class SubscriptionProgress: @unchecked Sendable {
       let offset: Int = handled
       guard receipts.isEmpty, pauseCount == 0, offset > storedOffset.load(ordering: .relaxed) else { return }
       try store?.store(offset)
-      storedOffset.store(offset, ordering: .relaxed)
+      noteStored(offset)
     }
   }
 
@@ -168,7 +171,7 @@ final class SubscriptionProgress: @unchecked Sendable {
       // A checkpoint may have stored a later one.
       guard offset >= max(0, storedOffset.load(ordering: .relaxed)) else { return }
       try store?.store(offset)
-      storedOffset.store(offset, ordering: .relaxed)
+      noteStored(offset)
     }
   }
 
@@ -198,7 +201,12 @@ final class SubscriptionProgress: @unchecked Sendable {
     guard hasFile else { return storedOffset.store(offset, ordering: .relaxed) }
     try monitor.withLock {
       if let file = store as? TopicOffset, file.offset ?? -1 != offset { try file.store(offset) }
-      storedOffset.store(offset, ordering: .relaxed)
+      noteStored(offset)
     }
+  }
+
+  private func noteStored(_ offset: Int) {
+    storedOffset.store(offset, ordering: .relaxed)
+    journal.withLock { $0 }?.pass(offset)
   }
 }

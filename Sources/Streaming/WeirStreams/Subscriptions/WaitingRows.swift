@@ -32,12 +32,14 @@ struct WaitingRows: QueuedRows {
     }
   }
 
-  var lastOffset: Int {
+  var offsets: Range<Int> {
     switch source {
-    case .block(let block): block.lastOffset
-    case .table(let rows): rows.offsets.upperBound - 1
+    case .block(let block): block.offsets
+    case .table(let rows): rows.offsets
     }
   }
+
+  var lastOffset: Int { offsets.upperBound - 1 }
 
   mutating func absorb(_ next: WaitingRows) -> Bool {
     guard case .table(let rows) = source, case .table(let others) = next.source, let both = rows.joined(others) else {

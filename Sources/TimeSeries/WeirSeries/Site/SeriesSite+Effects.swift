@@ -1,4 +1,6 @@
+import Synchronization
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 // Statements and the replay of the journal change the databases in the same way: by applying effects.
@@ -10,6 +12,7 @@ extension SeriesSite {
   @discardableResult
   func commit(_ effects: [SeriesEffect]) throws -> Int {
     guard !effects.isEmpty else { return 0 }
+    if let round = WriteRound.ofTask { return try commit(effects, in: round) }
     if hasRefusedDatabases { for effect in effects { try store(changedBy: effect)?.requireReadable() } }
     var record: Int = 0
     do { record = try self.record(effects) } catch let error as KernelError where error.cause == .diskFull {
@@ -197,6 +200,7 @@ extension SeriesSite {
       removeLogs { $0.name == name }
       removeTopics { $0.name == name }
     case .wake: try network.wake(now: now)
+    case .positions(let added): positions.withLock { $0.merge(added) }
     }
   }
 

@@ -95,7 +95,7 @@ extension SeriesSite {
     case .dropTopic(let name): topics.first { $0.name == name }.map { (.drop, .series($0.database, $0.name)) }
     case .stream(let number, _): lostStreams.first { $0.number == number }.map { (.alter, .series($0.database ?? "")) }
     // A stream or topic has passed the gate with its source and target.
-    case .addStream, .addTopic, .wake, .lifetimes: nil
+    case .addStream, .addTopic, .wake, .lifetimes, .positions: nil
     }
   }
 

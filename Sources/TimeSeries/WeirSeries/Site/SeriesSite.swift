@@ -2,6 +2,7 @@ import Synchronization
 import WeirHost
 import WeirLog
 import WeirRuntime
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -86,6 +87,8 @@ package final class SeriesSite: @unchecked Sendable {
   var dropCount = 0
   /// Grows when the columns of a view may have changed.
   var schemaVersion = 0
+  /// Those of all tables. The number of a writer includes the name of its table.
+  let positions: Mutex<WritePositions> = Mutex(WritePositions())
   /// Whether the script has ended without an interrupt.
   private var endsNormally = false
   /// When the first segment expires, in nanoseconds since 1970.
@@ -141,6 +144,7 @@ package final class SeriesSite: @unchecked Sendable {
   func withLock<Value: ~Copyable>(
     on scope: SeriesLock.Scope, reads: Bool = true, _ body: () throws -> Value
   ) throws -> Value {
+    if !reads, hasHome { try WriteRound.ofTask?.awaitJournal() }
     var hasFeeds = false
     // A statement that fails may have committed rows. Its own error is the one to report.
     defer { if hasFeeds { try? deliveries.deliver() } }

@@ -280,7 +280,8 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     }
     let isReplay: Bool = !behind.isEmpty || isHoldingBack
     // The timers wait for the end of a replay.
-    let expired: [Int: Int64] = behind.isEmpty ? timeouts?.takeExpired(now: clock.monotonicNanoseconds()) ?? [:] : [:]
+    let (now, count): (Int64, Int) = (clock.monotonicNanoseconds(), sides[0].queues.count)
+    let expired: [Int: Int64] = behind.isEmpty ? timeouts?.takeExpired(now: now, among: count) ?? [:] : [:]
     let due =
       isReplay
       ? dueInReplay([], behind, rowCount: nil, forced: expired) : due(in: expired.keys.sorted(), forced: expired)

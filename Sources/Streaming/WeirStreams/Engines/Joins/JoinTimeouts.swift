@@ -1,4 +1,5 @@
 import WeirHost
+import WeirStorage
 
 /// When rows that wait for the other input have waited long enough by the clock.
 struct JoinTimeouts {
@@ -26,11 +27,19 @@ struct JoinTimeouts {
   var next: Int64? { first < entries.count ? max(entries[first].deadline, suspendedUntil) : nil }
 
   /// For each queue with rows that have waited too long the time of the last of them.
-  mutating func takeExpired(now: Int64) -> [Int: Int64] {
+  mutating func takeExpired(now: Int64, among queueCount: Int) -> [Int: Int64] {
+    let pairs: [Int64] = WriteRound.noting(.timer) {
+      var pairs: [Int64] = []
+      while let next, next <= now {
+        pairs += [Int64(entries[first].place), entries[first].time]
+        removeFirst()
+      }
+      return pairs
+    }
     var expired: [Int: Int64] = [:]
-    while let next, next <= now {
-      expired[entries[first].place] = entries[first].time
-      removeFirst()
+    // The timers of a graph that was edited may name queues which it lacks.
+    for index in stride(from: 1, to: pairs.count, by: 2) where pairs[index - 1] < queueCount {
+      expired[Int(pairs[index - 1])] = pairs[index]
     }
     return expired
   }

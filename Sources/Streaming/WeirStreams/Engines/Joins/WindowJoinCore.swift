@@ -1,6 +1,7 @@
 import WeirHost
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// Joins each left row with the right rows of its group in a window around its time.
@@ -413,7 +414,8 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
       timeouts?.suspendedUntil = clock.monotonicNanoseconds() + InputOrder.pollNanoseconds
       return
     }
-    guard let expired = timeouts?.takeExpired(now: clock.monotonicNanoseconds()) else { return }
+    let count: Int = sides[0].queues.count
+    guard let expired = timeouts?.takeExpired(now: clock.monotonicNanoseconds(), among: count) else { return }
     let due = due(in: expired.keys.sorted(), forced: expired)
     // Rows whose metrics fail are gone, so that they do not fail again and again.
     defer { finish(due) }
@@ -424,7 +426,7 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   private func purge(_ clock: any Clock) {
     guard let interval = options.purgeInterval, case .span(let from, let to) = options.window else { return }
     let now = clock.monotonicNanoseconds()
-    guard now >= nextPurge, !order.behind.contains(.left) else { return }
+    guard WriteRound.noting(.purge, decision: now >= nextPurge), !order.behind.contains(.left) else { return }
     nextPurge = now.clampedSum(Int64(interval).clampedProduct(1_000_000_000))
     let oldest = newestRight.clampedSum(-options.maxDelayedTime).clampedSum(from - to)
     let silent = sides[1].queues.indices.filter { group in

@@ -53,28 +53,38 @@ final class DispatchCore: EngineCore, SavedStates {
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     let start = clock.monotonicNanoseconds()
-    let keys = rows.columns[keyColumn]
-    let ids = try groups.ids(of: [keys], rowCount: rows.rowCount)
+    let ids: [Int] = try ids(of: rows)
     var parts: [(block: DispatchLane.Block, lane: DispatchLane)] = []
     // Blocks hold receipts, so they are delivered also after an error.
     defer { hub.deliver(parts) }
     for receivers in lanes {
-      var chosen = [[Int]](repeating: [], count: receivers.count)
-      if options.keepsBatches {
-        chosen[try place(of: ids[0], among: receivers.count)] = Array(0..<rows.rowCount)
-      } else {
-        var places: [Int: Int] = [:]
-        for (row, id) in ids.enumerated() {
-          let place = try places[id] ?? place(of: id, among: receivers.count)
-          places[id] = place
-          chosen[place].append(row)
-        }
-      }
+      let chosen: [[Int]] = try self.rows(of: ids, among: receivers.count)
       for (lane, chosen) in zip(receivers, chosen) where !chosen.isEmpty {
         let columns: [Vector] = try rows.columns.map { try $0.gather(chosen) }
         parts.append((DispatchLane.Block(columns: columns, start: start, origin: RowOrigin.current), lane))
       }
     }
+  }
+
+  /// The number of each row's key.
+  func ids(of rows: TableSnapshot) throws -> [Int] {
+    try groups.ids(of: [rows.columns[keyColumn]], rowCount: rows.rowCount)
+  }
+
+  /// The rows of each receiver.
+  func rows(of ids: [Int], among count: Int) throws -> [[Int]] {
+    var chosen = [[Int]](repeating: [], count: count)
+    guard !options.keepsBatches else {
+      chosen[try place(of: ids[0], among: count)] = Array(ids.indices)
+      return chosen
+    }
+    var places: [Int: Int] = [:]
+    for (row, id) in ids.enumerated() {
+      let place = try places[id] ?? place(of: id, among: count)
+      places[id] = place
+      chosen[place].append(row)
+    }
+    return chosen
   }
 
   /// The receiver of a key.

@@ -1,6 +1,7 @@
 import WeirHost
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// The way of rows to one receiver: a queue, and a thread that takes rows out of it.
@@ -11,6 +12,8 @@ final class DispatchLane: @unchecked Sendable {
     /// When the engine got the rows, on the monotonic clock.
     let start: Int64
     let origin: RowOrigin?
+    /// Has the mark of the rows, for a writer.
+    var write: WriteRound?
     let lineage: RowLineage? = RowLineage.ofTask.value
     let receipt: SubscriptionProgress.Receipt? = SubscriptionProgress.Receipt.current.value?.retained()
   }
@@ -66,7 +69,7 @@ final class DispatchLane: @unchecked Sendable {
   private var (addedCount, writtenCount) = (0, 0)
 
   init(_ target: EmbeddedValue, as role: Role, isTimed: Bool, rowsMax: Int, in hub: StreamHub) {
-    pipelineNode = PipelineNode(hub)
+    pipelineNode = PipelineNode(hub, named: role.receiver)
     (self.target, self.role, self.isTimed, self.rowsMax) = (target, role, isTimed, rowsMax)
   }
 

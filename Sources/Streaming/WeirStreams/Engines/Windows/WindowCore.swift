@@ -1,6 +1,7 @@
 import WeirHost
 import WeirRunning
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// Computes metrics over windows of rows, for each group by itself.
@@ -130,7 +131,7 @@ final class WindowCore: SavedCore {
     guard !usesClock, !states.canTakeBack, quietRows.takes(rowCount: rows.rowCount) else { return false }
     try prepare(rows, clock)
     let urgent = assignSlots(0..<rows.rowCount)
-    guard urgent == rows.rowCount, windows.isQuiet else {
+    guard urgent == rows.rowCount, windows.isQuiet, lateRows.isEmpty else {
       urgentRow = urgent
       return false
     }
@@ -278,7 +279,9 @@ final class WindowCore: SavedCore {
     let now = clock.monotonicNanoseconds()
     let last = lastPurge ?? now
     lastPurge = last
-    guard let interval = definition.purgeInterval, now - last >= interval else { return }
+    guard let interval = definition.purgeInterval, WriteRound.noting(.purge, decision: now - last >= interval) else {
+      return
+    }
     lastPurge = now
     try keep((0..<windows.groups.count).filter { windows.openWindow(of: $0) != nil })
   }
@@ -351,7 +354,7 @@ final class WindowCore: SavedCore {
       if definition.times == nil { windows.closeDue(at: time(of: clock)) }
       windows.outputWaiting(at: now)
       closeSessions(at: clock)
-      if let end = idleEnd, end <= now {
+      if WriteRound.noting(.timer, decision: idleEnd ?? .max <= now) {
         idleEnd = nil
         windows.closeAll()
       }

@@ -1,3 +1,5 @@
+import WeirStorage
+
 /// When windows are output that are still open.
 enum WindowUpdates {
   /// At the end of every batch that has rows for them.
@@ -62,13 +64,13 @@ extension GroupWindows {
   final func outputWaiting(at now: Int64) {
     guard case .every(_, let nanoseconds)? = updateRule else { return }
     let due = waiting.take(before: now - nanoseconds + 1, groupCount: groups.count)
-    for id in due where updates[id].waitingSince != .max {
-      if updates[id].waitingSince + nanoseconds <= now {
-        note(id)
-        outputOpenWindow(id)
-      } else {
-        waiting.add(id, at: updates[id].waitingSince)
-      }
+    let waited: [Int] = due.filter { updates[$0].waitingSince <= now - nanoseconds }
+    for id in WriteRound.noting(.timer, { waited.map { Int64($0) } }).map({ Int($0) }) where id < groups.count {
+      note(id)
+      outputOpenWindow(id)
+    }
+    for id in due where updates[id].waitingSince != .max && updates[id].waitingSince > now - nanoseconds {
+      waiting.add(id, at: updates[id].waitingSince)
     }
     firstWaiting = waiting.firstTime ?? .max
   }

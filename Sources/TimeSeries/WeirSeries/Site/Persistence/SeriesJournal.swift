@@ -16,7 +16,7 @@ final class SeriesJournal {
   private var log: SharedLog
   private(set) var number: Int
   private let syncer: JournalSync
-  private let syncing: LogFlush
+  let syncing: LogFlush
   var isNameDurable: Bool { syncer.isNameDurable }
   /// Where the image ends.
   private var imageBytes: Int

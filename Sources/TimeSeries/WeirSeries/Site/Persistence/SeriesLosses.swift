@@ -45,7 +45,7 @@ final class SeriesLosses {
       note("a drop, pause or resumption", owner: "the stream \(stream.name)")
     case .addTopic(let topic): note("its creation", owner: "the topic \(topic.name)")
     case .dropTopic(let name): note("its drop", owner: "the topic \(name)")
-    case .stream, .lifetimes, .wake: return
+    case .stream, .lifetimes, .wake, .positions: return
     }
   }
 

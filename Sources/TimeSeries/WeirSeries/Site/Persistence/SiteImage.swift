@@ -1,3 +1,4 @@
+import Synchronization
 import WeirLog
 import WeirTables
 
@@ -125,7 +126,8 @@ struct SiteImage {
 
   private func optionsRecord() -> [UInt8] {
     var encoder = SiteImage.encoder(.options)
-    encoder.add(site.databases.flatMap(\.optionEffects) + site.lifetimeEffects)
+    let positions: [SeriesEffect] = site.positions.withLock { $0.isEmpty ? [] : [.positions($0)] }
+    encoder.add(site.databases.flatMap(\.optionEffects) + site.lifetimeEffects + positions)
     return encoder.bytes
   }
 

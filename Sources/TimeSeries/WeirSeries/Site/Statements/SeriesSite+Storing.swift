@@ -116,6 +116,7 @@ extension SeriesSite {
     _ record: inout SingleRowRecord?
   ) throws -> Bool {
     try requireNoCall()
+    if WriteRound.ofTask != nil { return false }
     if store.isVirtual || hasRefusedDatabases || lifetimes.rule == .sinceLastChange { return false }
     guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
     if Self.missingFactor(of: values[0].rawInteger, database.precision) != nil { return false }

@@ -1,6 +1,8 @@
+import Synchronization
 import WeirAnalytics
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -170,6 +172,16 @@ extension SeriesWriter: InstantTarget {
         return shape[index].type.isDateTime
           ? try clock.ticks(ofShown: values) : try ZoneConversion.convert(values, from: .utc, to: zone)
       })
+  }
+}
+
+extension SeriesWriter: PositionedTable {
+  package func position(of writer: UInt64) throws -> WritePosition? {
+    let key: UInt64 = try site.lock.withLock(on: scope) {
+      try findTarget()
+      return site.writer(writer, of: target.path)
+    }
+    return site.positions.withLock { $0[key] }
   }
 }
 

@@ -1,4 +1,5 @@
 import WeirLog
+import WeirStorage
 import WeirTables
 
 // The bytes of effects in a journal of format 3 or later. The numbers of the kinds are a part of the format.
@@ -9,6 +10,8 @@ extension SeriesEffect: SavedState {
     case setOptions
     /// Since format 6.
     case lifetimes = 32
+    /// Since format 11.
+    case positions = 40
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -75,6 +78,9 @@ extension SeriesEffect: SavedState {
       topic.save(&encoder)
     case .dropTopic(let name): begin(.dropTopic, name)
     case .wake: begin(.wake)
+    case .positions(let positions):
+      begin(.positions)
+      positions.encode(into: &encoder)
     }
   }
 
@@ -108,6 +114,7 @@ extension SeriesEffect: SavedState {
     case .addTopic: self = .addTopic(try SeriesTopic(saved: &decoder))
     case .dropTopic: self = .dropTopic(try decoder.text())
     case .wake: self = .wake
+    case .positions: self = .positions(try WritePositions(from: &decoder))
     case nil: throw place.damaged("there is no such effect")
     }
   }

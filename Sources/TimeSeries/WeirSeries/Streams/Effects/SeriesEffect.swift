@@ -1,3 +1,4 @@
+import WeirStorage
 import WeirTables
 
 /// One resolved change of the time-series databases. A statement checks its input, computes its effects and commits
@@ -31,6 +32,8 @@ enum SeriesEffect {
   case dropTopic(String)
   /// The clock has reached the wake time of some streams.
   case wake
+  /// The other effects of the same record are a change by a pipeline.
+  case positions(WritePositions)
 
   /// The table whose rows or definition the effect changes.
   var table: SeriesPath? {
@@ -46,7 +49,12 @@ enum SeriesEffect {
   var setsOptions: Bool { if case .setOptions = self { true } else { false } }
 
   /// Whether the journal of an earlier release has to be converted before it takes the effect.
-  var needsPresentFormat: Bool { if case .lifetimes = self { true } else { setsOptions } }
+  var needsPresentFormat: Bool {
+    switch self {
+    case .lifetimes, .positions, .setOptions: true
+    default: false
+    }
+  }
 
   /// Whether the effect drops a table or a database.
   var isDrop: Bool {

@@ -1,0 +1,215 @@
+import Synchronization
+import WeirHost
+import WeirLog
+import WeirTables
+
+/// The journal of a pipeline, as its rounds need it. Its entries are numbered from 1.
+package protocol RoundJournal: AnyObject, Sendable {
+  /// The number of the last entry that a replay would need.
+  var lastEntry: Int { get }
+  /// Identifies the step of the pipeline that the calling task runs.
+  var stepKey: UInt64 { get }
+  func add(note: [UInt8], as key: UInt64, to round: Int)
+  /// Returns when the entries up to a number, and the source rows that they name, are durable.
+  func sync(through entry: Int) throws
+  /// Has a table synced before the journal says that its rounds so far have finished.
+  func noteUnsynced(_ table: AnyObject, sync: @escaping @Sendable () throws -> Void)
+  /// Reports a table that has a round which the journal has never known.
+  func check(_ position: WritePosition)
+}
+
+/// One unit of a pipeline's work, which a replay can repeat: it marks the changes of stored tables, and notes the
+/// values that cannot be computed again.
+///
+///     // In a table, before it commits:
+///     let mark: WriteMark? = try WriteRound.ofTask?.mark(for: self, adding: rows)
+///     if let mark, WriteRound.ofTask?.repeats(mark, in: positions) == true { return }
+package final class WriteRound: @unchecked Sendable {
+  // Unchecked: the mutex guards what changes, apart from the atomics.
+  /// How far an earlier run has come in this round.
+  package enum History: Sendable { case none, begun, finished }
+
+  /// When a table makes a change durable.
+  package enum Durability { case atCommit, afterQueue }
+
+  private struct Changes {
+    var count: Int = 0
+    /// The number of appends with each checksum.
+    var occurrences: [UInt32: UInt32] = [:]
+  }
+
+  private struct State {
+    var changes: [ObjectIdentifier: Changes] = [:]
+    var noteCounts: [UInt64: Int] = [:]
+  }
+
+  package static let current: TaskLocal<WriteRound> = TaskLocal<WriteRound>(isInherited: true)
+  /// A function that waits by reading the clock would fill the journal.
+  private static let notesMax: Int = 1 << 16
+
+  package let writer: UInt64
+  package let number: Int
+  package let history: History
+  package let journal: (any RoundJournal)?
+  /// Set for a single write that has got its mark from the pipeline, and may take place after its round.
+  package let given: (mark: WriteMark, entry: Int)?
+  /// Whether it makes no more changes, and whether it has made all of them.
+  package let isOver: Atomic<Bool> = Atomic(false)
+  package let isComplete: Atomic<Bool> = Atomic(false)
+  /// Whether it has marked a change of a function or a handler.
+  package let hasChanges: Atomic<Bool> = Atomic(false)
+  /// Whether a script makes the changes, and so may look at the tables first.
+  private let runsScript: Bool
+  /// The number of input rows of a round that is repeated; nil for any other.
+  private let rowCount: Int?
+  private let notes: [UInt64: [UInt8]]
+  private let state: Mutex<State> = Mutex(State())
+
+  /// - Parameter notes: those of the earlier run.
+  package init(
+    _ number: Int, of writer: UInt64, in journal: (any RoundJournal)?, runsScript: Bool = true,
+    history: History = .none, rowCount: Int? = nil, notes: [UInt64: [UInt8]] = [:]
+  ) {
+    self.number = number
+    self.writer = writer
+    self.journal = journal
+    self.runsScript = runsScript
+    self.history = history
+    self.rowCount = rowCount
+    self.notes = notes
+    given = nil
+  }
+
+  /// Makes the scope of one write.
+  /// - Parameter round: the round that has computed its rows; nil if the source of the rows needs no journal.
+  package init(writing mark: WriteMark, of round: WriteRound? = nil) {
+    number = mark.round
+    writer = mark.writer
+    journal = round?.journal
+    runsScript = false
+    history = round?.history ?? .none
+    rowCount = nil
+    notes = [:]
+    given = (mark, journal?.lastEntry ?? 0)
+  }
+
+  /// A round whose changes every table skips.
+  package static func muted() -> WriteRound { WriteRound(0, of: 0, in: nil, runsScript: false, history: .finished) }
+
+  package var isMuted: Bool { number == 0 && given == nil }
+
+  package static var ofTask: WriteRound? { current.value }
+
+  /// Runs `body` in a round, or outside of all.
+  @inline(__always)
+  package static func acting<Value>(in round: WriteRound?, _ body: () throws -> Value) rethrows -> Value {
+    let outer: WriteRound? = current.value
+    guard outer !== round else { return try body() }
+    current.value = round
+    defer { current.value = outer }
+    return try body()
+  }
+
+  // MARK: Changes
+
+  /// The entry of the journal that has to be durable before the next change.
+  package var neededEntry: Int { given?.entry ?? journal?.lastEntry ?? 0 }
+
+  /// Waits until a change may reach the disk. A table calls it before it takes its lock.
+  /// - Throws: `.io`, `.interrupted`
+  package func awaitJournal() throws { try journal?.sync(through: neededEntry) }
+
+  /// Returns the mark of the next change of a table. Unless the change is queued, it waits for the journal.
+  /// - Parameter rows: nil for any change but an append.
+  package func mark(
+    for table: AnyObject, adding rows: @autoclosure () -> [Vector]?, _ durability: Durability = .atCommit
+  ) throws -> WriteMark {
+    if durability == .atCommit { try awaitJournal() }
+    if let given { return given.mark }
+    hasChanges.store(true, ordering: .relaxed)
+    // Such a table has all changes of a finished round, so their order identifies them.
+    let needsChecksum: Bool = runsScript && (history != .finished || durability == .afterQueue)
+    let columns: [Vector]? = needsChecksum ? rows() : nil
+    let sum: UInt32? = columns.map(Self.checksum)
+    // A script that has a result for each row has left nothing out, although its values may come from the table.
+    let isWhole: Bool = rowCount != nil && columns?.first?.count == rowCount
+    let key: ObjectIdentifier = ObjectIdentifier(table)
+    return state.withLock { own in
+      own.changes[key, default: Changes()].count += 1
+      var mark: WriteMark = WriteMark(writer: writer, round: number, ordinal: own.changes[key]?.count ?? 1)
+      guard let sum else { return mark }
+      own.changes[key]?.occurrences[sum, default: 0] += 1
+      guard !isWhole || mark.ordinal > 1 else { return mark }
+      mark.checksum = sum &+ (own.changes[key]?.occurrences[sum] ?? 0) &* 0x9E37_79B9
+      return mark
+    }
+  }
+
+  /// Whether a table has a change from an earlier run. No position keeps a new round out.
+  package func repeats(_ mark: WriteMark, in positions: WritePositions) -> Bool {
+    guard let position = positions[mark.writer] else { return isMuted }
+    journal?.check(position)
+    return history != .none && position.covers(mark)
+  }
+
+  private static func checksum(of columns: [Vector]) -> UInt32 {
+    var sum: UInt32 = 0
+    for column in columns {
+      if let fixed = column as? FixedVector {
+        sum = Checksum.of(
+          UnsafeRawBufferPointer(start: fixed.raw, count: fixed.count * fixed.storage.width), start: sum)
+        continue
+      }
+      for row in 0..<column.count {
+        var text: String = column.text(at: row)
+        sum = text.withUTF8 { Checksum.of(UnsafeRawBufferPointer($0), start: sum &+ 1) }
+      }
+    }
+    return sum
+  }
+
+  // MARK: Notes
+
+  /// The subjects of notes. Their numbers are stored.
+  package enum Topic: UInt64 {
+    case now = 1
+    case engineTime, inputOrder, timer, purge, failure, merge
+  }
+
+  /// Returns the key of the next note that the running step makes on a topic; nil if it is not recorded.
+  package func nextKey(_ topic: Topic) -> UInt64? {
+    guard given == nil, let journal else { return nil }
+    let base: UInt64 = journal.stepKey &+ topic.rawValue << 56
+    let count: Int = state.withLock { own in
+      own.noteCounts[base, default: 0] += 1
+      return own.noteCounts[base] ?? 0
+    }
+    return count <= Self.notesMax ? base &+ UInt64(count) : nil
+  }
+
+  package func note(_ key: UInt64) -> [UInt8]? { notes[key] }
+
+  package func add(note: [UInt8], as key: UInt64) { journal?.add(note: note, as: key, to: number) }
+
+  /// Returns the numbers that the earlier run has noted at this point of the task's round, or computes and notes them.
+  @inline(never)
+  package static func noting(_ topic: Topic, _ compute: () -> [Int64]) -> [Int64] {
+    guard let round = current.value, let key = round.nextKey(topic) else { return compute() }
+    if let bytes = round.notes[key] {
+      return bytes.withUnsafeBytes { bytes in
+        (0..<bytes.count / 8).map { Int64(littleEndian: bytes.loadUnaligned(fromByteOffset: 8 * $0, as: Int64.self)) }
+      }
+    }
+    let numbers: [Int64] = compute()
+    var encoder: ByteEncoder = ByteEncoder()
+    for number in numbers { encoder.add(number) }
+    round.add(note: encoder.bytes, as: key)
+    return numbers
+  }
+
+  package static func noting(_ topic: Topic, number: Int64) -> Int64 {
+    current.value == nil ? number : noting(topic) { [number] }.first ?? number
+  }
+
+  package static func noting(_ topic: Topic, decision: Bool) -> Bool { noting(topic, number: decision ? 1 : 0) != 0 }
+}

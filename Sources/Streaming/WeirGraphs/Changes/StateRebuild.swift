@@ -1,0 +1,64 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// Computes the states of an edited graph from the retained rows. A spare copy of the graph reads them up to the
+/// offsets of the former graph, writes nothing, calls no sink, and leaves out the failed rows that are still owed.
+///
+///     let states = try StateRebuild(of: plan, in: session).run(upTo: ends, beside: letters, in: directory, origin)
+final class StateRebuild {
+  private let plan: GraphPlan
+  private let session: SessionContext
+  private let spare: GraphRun = GraphRun()
+
+  /// The last error of a step; nil for none.
+  private(set) var stepError: String?
+
+  init(of plan: GraphPlan, in session: SessionContext) {
+    self.plan = plan
+    self.session = session
+  }
+
+  /// - Parameters:
+  ///   - ends: for each route that is needed, the offset of its next row.
+  ///   - directory: an empty one, for the snapshots.
+  func run(
+    upTo ends: [Int: Int], beside letters: DeadLetters?, savingIn directory: String, _ origin: WarningOrigin
+  ) throws -> GraphStates {
+    let owner: PipelineOwner = PipelineOwner(of: session)
+    spare.owner = owner
+    owner.rounds.isMuted = true
+    owner.rounds.isEnding.store(true, ordering: .relaxed)
+    let muted: DeadLetters = DeadLetters(of: plan.definition.name, to: nil, in: session) {
+      preconditionFailure("a graph that rebuilds states has written an entry")
+    }
+    try muted.mute(leavingOut: letters ?? muted, in: session)
+    owner.deadLetters = muted
+    let outcome: Result<Void, any Error> = Result {
+      try owner.acting { try compute(upTo: ends, savingIn: directory, as: owner, origin) }
+    }
+    // The session of the start may be cancelled.
+    let cleaner: SessionContext = SessionFactory(inheriting: session).makeSession(at: session.site)
+    try cleaner.enterAsOwner { try spare.end(in: cleaner) }
+    try outcome.get()
+    return try GraphStates(of: try plan.layout(), in: directory, for: session)
+  }
+
+  private func compute(
+    upTo ends: [Int: Int], savingIn directory: String, as owner: PipelineOwner, _ origin: WarningOrigin
+  ) throws {
+    let hub: StreamHub = try StreamHub.of(session)
+    let wiring: GraphWiring = GraphWiring(plan, spare, keptSteps: [], origin, in: session)
+    try wiring.createEngines(savingIn: directory)
+    try spare.startMergers(of: plan.definition.name, in: session)
+    try wiring.subscribe(upTo: ends)
+    owner.rounds.open(of: owner, in: hub)
+    for subscription in spare.subscriptions { try hub.flush(topic: subscription.topic(at: session.site)) }
+    for merger in spare.mergers.reversed() { merger.drain() }
+    spare.hub = hub
+    stepError = spare.stepError
+    _ = try spare.takeCheckpoint(hub, session.host.clock)
+  }
+}

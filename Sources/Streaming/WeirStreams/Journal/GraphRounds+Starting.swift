@@ -1,0 +1,142 @@
+import Synchronization
+import WeirHost
+import WeirLog
+import WeirRuntime
+import WeirStorage
+import WeirTables
+
+/// A subscription of a graph that starts, for the replay of its journal.
+package struct JournalSource {
+  /// The name of its rounds in the journal, and then those of the subscriptions that it has replaced.
+  let keys: [UInt64]
+  let table: Table
+  let handler: EmbeddedValue
+  let columnCount: Int
+  /// The offset of its next row; negative until that is known.
+  package var next: Int
+  /// Rows from `next` on that have been read already.
+  fileprivate var rest: MessageBlock?
+
+  package init(keys: [UInt64], table: Table, handler: EmbeddedValue, columnCount: Int, next: Int) {
+    self.keys = keys
+    self.table = table
+    self.handler = handler
+    self.columnCount = columnCount
+    self.next = next
+  }
+
+  /// Returns the rows before an offset that the table still has; nil for none.
+  fileprivate mutating func take(_ offsets: Range<Int>, in session: SessionContext) throws -> [Vector]? {
+    if next < 0 { next = offsets.lowerBound }
+    let end: Int = min(offsets.upperBound, table.endOffset)
+    guard next < end else { return nil }
+    if rest?.offsets.upperBound ?? 0 < end {
+      var blocks: [MessageBlock] = []
+      _ = try table.readRetainedRows(at: next..<max(end, next + (1 << 16)), in: session) { first, columns in
+        blocks.append(MessageBlock(names: [], columns: columns, offsets: first..<first + columns[0].count))
+      }
+      rest = blocks.isEmpty ? nil : try MessageBlock.joined(blocks)
+    }
+    defer { next = end }
+    guard let rest, rest.offsets.overlaps(next..<end) else { return nil }
+    return Array(rest.clamped(to: next..<end).columns.prefix(columnCount))
+  }
+}
+
+// The start of a graph with checkpoints: it repeats the journal, subscribes, and opens.
+extension GraphRounds {
+  /// Makes engines one pipeline, whose checkpoints are asked of the first one.
+  package func unite(_ engines: [EmbeddedValue], in hub: StreamHub) {
+    let nodes: [PipelineNode] = engines.compactMap { $0.cell.engine?.pipelineNode }
+    anchor = nodes.first
+    hub.monitor.withLock { for node in nodes.dropFirst() { hub.pipelines.tie(nodes[0], to: node) } }
+  }
+
+  /// Has the outputs drop the results of an earlier format, until the sources have reached some offsets.
+  package func drop(_ results: [FormerResults], until ends: [UInt64: Int]) {
+    formerResults = results
+    formerBacklogs = ends
+    dropsFormerResults.store(true, ordering: .relaxed)
+    if ends.isEmpty { endFormerResults() }
+  }
+
+  /// Repeats the rounds since the checkpoint.
+  /// - Parameters:
+  ///   - calls: the rounds of the builder, by their names.
+  ///   - isStrict: whether a function has to take the rows that it has taken before.
+  ///   - awaitRows: waits for rows that are on their way to a table.
+  /// - Throws: `.runtime` for a function that fails on such a row.
+  package func repeatJournal(
+    from sources: inout [JournalSource], through values: [EmbeddedValue], calls: [String: ([UInt8]) throws -> Void],
+    isStrict: Bool, in session: SessionContext, awaitRows: (Table, _ end: Int) throws -> Void
+  ) throws {
+    guard let journal, let anchor else { return }
+    for source in sources { journal.add(source.table, as: source.keys[0]) }
+    guard journal.hasRecordedRounds else { return }
+    let engines: [StreamEngine] = values.compactMap { $0.cell.engine }
+    var steps: [UInt64: ([UInt8]) throws -> Void] = [:]
+    for (name, call) in calls { steps[WriteMark.key(name)] = call }
+    for engine in engines { steps[engine.pipelineNode.key] = engine.repeatCall }
+    repeatsStrictly = isStrict
+    while let recorded = journal.recorded.popFirst() {
+      try session.checkCancellation()
+      let start: JournalEntry = recorded.start
+      var batches: [(source: Int, columns: [Vector])] = []
+      for index in sources.indices where start.kind == .rows && sources[index].keys.contains(start.key) {
+        let table: Table = sources[index].table
+        if table.endOffset < start.offsets.upperBound { try awaitRows(table, start.offsets.upperBound) }
+        if let columns = try sources[index].take(start.offsets, in: session) { batches.append((index, columns)) }
+      }
+      try repeatRound(recorded, of: journal, as: anchor) {
+        var branches: Branches = Branches()
+        for (index, columns) in batches {
+          noteOffset(sources[index].next, of: sources[index].keys[0])
+          try branches.serve { _ = try sources[index].handler.cell.rowTarget?.append(columns) }
+        }
+        if start.kind == .call { try steps[start.key]?(start.bytes) }
+        try branches.throwFailure()
+      }
+    }
+    journal.recorded = []
+    for engine in engines { try engine.endRepetition() }
+  }
+
+  private func repeatRound(
+    _ recorded: RecordedRound, of journal: PipelineJournal, as anchor: PipelineNode, _ body: () throws -> Void
+  ) throws {
+    let misfits: Misfits = Misfits()
+    do {
+      try PipelineNode.current.withValue(anchor) {
+        try misfits.collecting { try run({ journal.begin(repeating: recorded, runsScript: true) }, body) }
+      }
+    } catch {
+      // The steps have kept any other error, and its rows have entries.
+      if isBroken.load(ordering: .relaxed) { throw error }
+    }
+    _ = anchor.outputs.takeFailure()
+    guard let reason = divergence.withLock({ $0 }) else { return }
+    throw KernelError(
+      .runtime, "its states cannot be restored, because \(reason)",
+      hint: "start it again when that step works, or submit it with `\"allowNonRestoredState\": true`",
+      cause: Self.divergenceCause)
+  }
+
+  /// The cause of a start that fails because a function does not repeat its work.
+  package static let divergenceCause: ErrorCause = .refused("replay")
+
+  /// Lets the rounds begin, after a checkpoint of those that were repeated.
+  package func open(of owner: PipelineOwner, in hub: StreamHub) {
+    let run: CheckpointRun? = hub.monitor.withLock {
+      let nodes: [PipelineNode] = hub.dataflow.nodes.filter { $0.owner === owner }
+      if let anchor { for node in nodes { hub.pipelines.tie(anchor, to: node) } }
+      isStarting.store(false, ordering: .relaxed)
+      for case let subscription? in nodes.map(\.subscription) { hub.schedule.update(subscription) }
+      hub.monitor.wakeAll()
+      guard let anchor, journal?.isAheadOfCheckpoint == true, mergers.allSatisfy(\.lane.isIdle) else { return nil }
+      anchor.isDue.store(true, ordering: .relaxed)
+      return hub.beginCheckpoint(of: anchor, for: RowOrigin.current)
+    }
+    if let run { hub.performInBackground(run) }
+    hub.deliverForCheckpoint()
+  }
+}

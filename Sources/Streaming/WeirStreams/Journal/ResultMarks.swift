@@ -1,0 +1,35 @@
+import WeirHost
+import WeirRuntime
+import WeirStorage
+import WeirTables
+
+/// Marks the batches of results on one way to a table, by the number of their rows in each round. A batch keeps its
+/// mark while it waits. One task uses it at a time.
+final class ResultMarks {
+  /// Tells this way from the others of the pipeline, whose batches may overtake its own.
+  private let key: UInt64
+  private var round: Int = -1
+  private var rowCount: Int = 0
+  private var isChecked: Bool = false
+  /// The node in whose outputs batches wait. Later batches have to wait there too.
+  var keeper: PipelineNode?
+
+  init(_ key: UInt64) { self.key = key }
+
+  /// Returns the scope for the write of the next batch; nil outside of a round with a journal.
+  func next(_ columns: [Vector]) -> WriteRound? {
+    guard let present = WriteRound.ofTask, present.given == nil else { return nil }
+    if exchange(&round, with: present.number) != present.number { rowCount = 0 }
+    rowCount += columns.first?.count ?? 0
+    return WriteRound(writing: WriteMark(writer: present.writer ^ key, round: round, ordinal: rowCount), of: present)
+  }
+
+  /// Whether a table has a batch from an earlier run. The table would find that out only after converting the rows.
+  func isStored(_ write: WriteRound, in target: EmbeddedValue) throws -> Bool {
+    guard write.history != .none || !exchange(&isChecked, with: true), let mark = write.given?.mark,
+      let position = try target.cell.rowTarget?.positioned?.position(of: mark.writer)
+    else { return false }
+    write.journal?.check(position)
+    return write.history != .none && position.covers(mark)
+  }
+}

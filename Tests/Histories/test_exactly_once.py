@@ -1,0 +1,87 @@
+"""Pipelines without keys and options store each result once, through kills, exits and edits."""
+
+import random
+
+import pytest
+
+from process import Process
+from running import seeds
+
+TABLES = """def open(name) {
+  enableTableShareAndPersistence(streamTable(1:0, [`v], [LONG]), name, asynWrite=name in `copies`chained)
+}
+if (not existsDatabase("dfs://d")) {
+  made = database("dfs://d", VALUE, 0..2).createPartitionedTable(table(1:0, [`v], [LONG]), `rows, `v)
+}"""
+HANDLERS = """for (name in `ticks`copies`chained`sizes) open(name)
+def copy(rows) {
+  objByName(`copies).append!(rows)
+  loadTable("dfs://d", `rows).append!(rows)
+}
+def count(rows) { objByName(`sizes).append!(table(long(size(objByName(`sizes)) + til(size(rows))) as v)) }
+def follow(name, action, handler) { subscribeTable(, name, action, -2, handler, true, persistOffset=true) }
+follow(`ticks, `copy, copy); follow(`ticks, `direct, objByName(`copies))
+follow(`copies, `chain, objByName(`chained))
+follow(`ticks, `count, count)"""
+
+
+def run(weir: Process, text: str):
+    (answer,) = weir.run(text)
+    assert not answer.error, answer.error
+    return answer.data if answer.values else None
+
+
+def graphs(map_count: int) -> str:
+    """Two branches write to one table, which a second graph reads."""
+    return f"""g = createStreamGraph("first")
+    ticks = g.source(`ticks, [`v], [LONG], asyncWrite=false)
+    out = ticks.sink("dfs://d/rows")
+    out = ticks.sink(`copies)
+    out = ticks{".map(t -> t)" * map_count}.reactiveStateEngine(<cumsum(v) as v>).sink(`totals)
+    out = ticks.map(t -> select v from t).sink(`copies)
+    g.submit()
+    g = createStreamGraph("second")
+    out = g.sourceByName(`copies).reactiveStateEngine(<cumcount(v) - 1 as v>).sink(`counts)
+    g.submit()"""
+
+
+def play(weir: Process, chance: random.Random, script, source: str) -> list[int]:
+    """Feeds equal rows between restarts, and returns those that the source has."""
+    run(weir, TABLES + "\n" + script(0))
+    append = "tableInsert(ticks, " if source == "ticks" else "appendOrcaStreamTable(`ticks, "
+    for restart_count in range(1, 7):
+        size = chance.choice([1, 3, 200])
+        feed = f"for (i in 0:%d) {append}table(long((i + til({size})) %% 3) as v))"
+        run(weir, feed % chance.randint(1, 20))
+        event = chance.choice(["exit", "kill", "kill in a feed", "kill in a feed", "kill in a start"])
+        if event == "kill in a feed":
+            weir.kill_during(feed % 300, chance.random() * 0.2)
+        weir.restart(kill=event != "exit")
+        start = TABLES + "\n" + script(restart_count // 3)
+        if event == "kill in a start":
+            weir.kill_during(start, chance.random() * 0.5)
+            weir.restart()
+        run(weir, start)
+    return run(weir, f"flushStreaming(); exec v from {source}")
+
+
+@pytest.mark.parametrize("seed", seeds(4))
+def test_graphs(seed: int) -> None:
+    chance = random.Random(f"graphs {seed}")
+    with Process() as weir:
+        rows = play(weir, chance, graphs, "orca_table.ticks")
+        assert run(weir, 'exec count(*) from loadTable("dfs://d", `rows)') == len(rows)
+        assert run(weir, "eqObj(exec cumsum(v) from orca_table.ticks, exec v from orca_table.totals)")
+        assert sorted(run(weir, "exec v from orca_table.copies")) == sorted(rows * 2)
+        assert run(weir, "exec v from orca_table.counts") == list(range(2 * len(rows)))
+
+
+@pytest.mark.parametrize("seed", seeds(4))
+def test_subscriptions(seed: int) -> None:
+    chance = random.Random(f"subscriptions {seed}")
+    with Process() as weir:
+        rows = play(weir, chance, lambda _: HANDLERS, "ticks")
+        assert run(weir, 'exec count(*) from loadTable("dfs://d", `rows)') == len(rows)
+        for table in ["copies", "chained"]:
+            assert sorted(run(weir, f"exec v from {table}")) == sorted(rows * 2), table
+        assert run(weir, "exec v from sizes") == list(range(len(rows)))
