@@ -80,8 +80,10 @@ extension StandardCatalog {
       }
       return try Mutation.keep(call, (0..<count).filterRows { !removed.contains($0) })
     },
-    Builtin("replace(X, oldValue, newValue)", axis: .elementwise) { call in .vector(try Mutation.replaced(call)) }
-      .usingScalars(.own),
+    Builtin("replace(X, oldValue, newValue)", axis: .elementwise) { call in
+      if let target = call[0].vector { try Loss.check(call[2], for: target) }
+      return .vector(try Mutation.replaced(call))
+    }.usingScalars(.own),
     Builtin("replace!(mutable X, oldValue, newValue)") { call in
       if let target = call[0].matrix?.values ?? call[0].vector { try Loss.check(call[2], for: target, call[0].form) }
       if let matrix = call[0].matrix {

@@ -18,14 +18,28 @@ extension Call {
     if !count.isEmpty { try report(count, in: nil) }
   }
 
-  /// Reports a scalar in the second argument that changes when it replaces the nulls of the first.
+  /// Reports the numbers of the second argument that change when they replace null integers of the first.
   package func checkFill() throws {
-    guard let values = self[0].vector, self[1].isScalar, self[1].elementType.isFloating,
-      values.type.category == .integral
-    else { return }
-    var count: LossCount = LossCount(to: values.type, scale: 0, isCast: false)
-    try count.add(self[1])
-    if !count.isEmpty, values.hasNull { try report(count, in: "vector") }
+    let (own, given): (ElementType, ElementType) = (self[0].elementType, self[1].elementType)
+    guard given.isNumeric else { return }
+    var targets: [(Vector, String)] = []
+    if let rows = self[0].table?.snapshot {
+      targets = zip(rows.columns, rows.names).map { ($0, "column `\($1)`") }
+    } else if own.category == .integral, given.isFloating || given.storage.width > own.storage.width {
+      if let values = self[0].vector ?? self[0].matrix?.values { targets = [(values, "vector")] }
+      if self[0].isScalar, self[0].isNull { targets = [(try Vector.repeating(self[0], count: 1), "scalar")] }
+    }
+    for (values, place) in targets where values.type.category == .integral {
+      let empty: LossCount = LossCount(to: values.type, scale: 0, isCast: false)
+      var count: LossCount = empty
+      try count.add(self[1])
+      guard !count.isEmpty, values.hasNull else { continue }
+      if let replacements = self[1].vector ?? self[1].matrix?.values, replacements.count == values.count {
+        count = empty
+        try count.add(try replacements.gather(try values.nullRows()))
+      }
+      try report(count, in: place)
+    }
   }
 
   private func report(_ count: LossCount, in place: String?) throws {
