@@ -20,6 +20,10 @@ final class NullBound {
         let isVariable: Bool = part.plainName.map { binder.lowerer.isVariable($0, binder.scope) } == true
         readsRows = readsRows || binder.column(part) != nil
         mayBeNull = mayBeNull || part.isSubquery || part.parameterName != nil || isDelete && isVariable
+        // Generated code has the value of a variable in its place. A written `NULL` has no type.
+        if isDelete, case .embedded(let value as EmbeddedValue) = part.kind, value.cell.isNull, !value.cell.isVoid {
+          mayBeNull = true
+        }
       }
       let isCall: Bool = WrittenCall(side)?.arguments.isEmpty == true
       return !readsRows && (mayBeNull || isDelete && isCall && ElementType(named: PlainCall(side)?.name ?? "") == nil)

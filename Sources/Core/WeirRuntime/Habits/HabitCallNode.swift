@@ -11,7 +11,9 @@ package final class HabitCallNode: Node {
   /// Nil for calls of other functions.
   init?(_ function: Function, _ arguments: [Node?], span: SourceSpan) {
     guard let function = function as? BuiltinFunction, arguments.count == 2, let first = arguments[0],
-      let second = arguments[1], ["concat", "in", "notIn", "between", "notBetween"].contains(function.name)
+      let second = arguments[1],
+      ["concat", "in", "notIn", "between", "notBetween"].contains(function.name)
+        || function.declaration.operation?.isComparison == true
     else { return nil }
     self.function = function
     isConcat = function.name == "concat"
@@ -30,7 +32,9 @@ package final class HabitCallNode: Node {
   package override func eval(_ frame: Frame) throws -> Cell {
     let left = try first.eval(frame)
     let right = try second.eval(frame)
-    if !isConcat {
+    if let operation = function.declaration.operation, operation.isComparison {
+      try DateComparison.check(operation, left, first, right, second, frame)
+    } else if !isConcat {
       let isEquality: Bool = function.declaration.tests == .isMember
       try DateComparison.check(left, at: first.span, against: right, at: second.span, isEquality, frame)
     } else if right.heapKind == .vector {
