@@ -124,7 +124,9 @@ final class SearchTableHandle: HeapObject, SegmentedTable, TextRepresentable, Se
       try Interruption.check(atRow: row)
       for position in numbers.indices { message.values[numbers[position]] = texts[position].text(at: row) }
       if let fault = message.fault() { throw KernelError.value("row \(row) for the search table `\(name)`: \(fault)") }
-      if let number = numbers.first(where: { message.values[$0] == nil && schema.columns[$0].isZeroByDefault }) {
+      if let number = numbers.first(where: { message.values[$0] == nil && schema.columns[$0].isZeroByDefault }),
+        !Loss.isTolerated
+      {
         throw KernelError(
           refusing: .lostValue,
           "row \(row) for the search table `\(name)` has a null for `\(schema.columns[number].name)`",

@@ -10,7 +10,7 @@ package struct DataxError: Error, CustomStringConvertible {
     case dataTableMissing, streamDisabled, statusTableMismatch, filesExist, columnCount, readOnly
     case readFailed, writeFailed, badValue
     case startTooOld, endTooRecent, changesExpired, speedMissing, columnIgnored, unknownParameter, writerReplaced
-    case writerUnknown, dirtyRecords, errorLimit
+    case writerUnknown, dirtyRecords, errorLimit, missingNumbers
 
     var name: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
 

@@ -95,7 +95,7 @@ package final class DataxJob {
         warnings.append(warning)
         export.outcome.dirtyCount = chain.dirtyCount
       }
-      export.outcome.warnings += show(warnings)
+      export.outcome.warnings += show(warnings + writer.lineWarnings)
       try writer.finish()
     }
     export.outcome.lines = try kept?.snapshot()

@@ -6,6 +6,8 @@ protocol JobWriter: AnyObject {
   /// Called before the lines of each channel.
   func beginChannel() throws
   func add(_ line: ChangeLine) throws
+  /// The warnings about the lines that it has got.
+  var lineWarnings: [DataxError] { get }
   /// Returns when all lines are durable.
   func finish() throws
   /// Called last, also after an error: removes unfinished output.
@@ -13,6 +15,7 @@ protocol JobWriter: AnyObject {
 }
 
 extension JobWriter {
+  var lineWarnings: [DataxError] { [] }
   func begin() {}
   func beginChannel() {}
   func close() {}

@@ -19,6 +19,8 @@ final class SearchTableWriter: JobWriter {
   /// For each column of the table the position of its value in a line; nil for a column without one.
   private var sources: [Int?] = []
   private var keyColumn: Int?
+  /// For each column of the table the number of lines without its value; nil unless the lines give it numbers.
+  private var missingCounts: [Int?] = []
   private var batch: [StringVector] = []
   private var keyPrefix = ""
   private var lineCount = 0
@@ -83,8 +85,10 @@ final class SearchTableWriter: JobWriter {
 
   private func use(_ value: borrowing Cell) throws {
     table = value.segmentedTable
-    let names = try table?.columnShape().names ?? []
+    let shape: TableSnapshot? = try table?.columnShape()
+    let names = shape?.names ?? []
     sources = names.map { column in fields.firstIndex { $0.name == column } }
+    missingCounts = zip(sources, shape?.columns ?? []).map { $0 != nil && $1.type.isNumeric ? 0 : nil }
     keyColumn = names.firstIndex(of: Self.keyName)
     if let missing = fields.first(where: { !names.contains($0.name) && (keyColumn == nil || $0.type != "id") }) {
       throw parameters["column"].error(.badParameter, "the search table `\(name)` has no column `\(missing.name)`")
@@ -119,10 +123,21 @@ final class SearchTableWriter: JobWriter {
   func add(_ line: ChangeLine) throws {
     for (column, source) in sources.enumerated() {
       let bytes = column == keyColumn ? key(of: line) : source.map { self.bytes(of: line[$0]) } ?? []
+      if bytes.isEmpty { missingCounts[column]? += 1 }
       try bytes.withUnsafeBufferPointer { try ColumnValue.text($0).append(to: batch[column]) }
     }
     lineCount += 1
     if lineCount % Self.batchLinesMax == 0 { try finish() }
+  }
+
+  var lineWarnings: [DataxError] {
+    zip(sources, missingCounts).compactMap { source, count -> DataxError? in
+      guard let source, let count, count > 0 else { return nil }
+      return parameters["column"].error(
+        .missingNumbers,
+        "\(count) of \(lineCount) lines lack `\(fields[source].name)`; a search table has no nulls, "
+          + "so their documents get the column's `default_value`, or 0")
+    }
   }
 
   private func bytes(of value: ColumnValue) -> [UInt8] { formatter.bytes(of: value).map { Array($0) } ?? [] }
@@ -134,7 +149,8 @@ final class SearchTableWriter: JobWriter {
 
   func finish() throws {
     guard let table, batch.first?.isEmpty == false else { return }
-    try table.append(batch)
+    // Elasticsearch indexes a document that lacks a field, and a job has no `nullFill`.
+    _ = try Loss.tolerating { try table.append(batch) }
     batch = try batch.map { _ in try StringVector([]) }
   }
 }
