@@ -91,6 +91,8 @@ def test_a_run_in_memory_leaves_nothing(tmp_path, monkeypatch, by_variable):
     assert run(*options, "-c", script) == "[7]"
     assert "[7]" in run(*options, "-c", script + "\nthrow 'failed'", status=1)
     assert "needs a data directory" in run(*options, "hape", "start", "havenask", status=2)
+    for words in (["hape", "--help"], ["help", "hape"]):
+        assert "hape start havenask" in run(*options, *words)
     assert left(tmp_path) == ["tmp", "user"]
 
 

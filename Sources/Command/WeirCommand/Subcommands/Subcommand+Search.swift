@@ -40,7 +40,9 @@ extension CommandLineTool {
   }
 
   fileprivate func runSearchProgram(_ words: [String]) -> ExitCode {
-    guard !site.isInMemory else {
+    // The client reports a command that cannot be read.
+    let command: HapeCommand? = try? HapeCommand(program: words[0], Array(words.dropFirst()))
+    if site.isInMemory, let command, command.help == nil, command.name != "sql_query" {
       streams.report("weir: a search cluster outlives this command, so it needs a data directory other than `:memory:`")
       return .usage
     }
