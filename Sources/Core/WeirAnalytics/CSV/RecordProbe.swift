@@ -178,7 +178,7 @@ struct RecordProbe {
   private func beginsTable(_ index: Int, titleWidth: Int) -> Bool {
     let (header, rows): (Record, ArraySlice<Record>) = (records[index], records[(index + 1)...])
     guard 2 * rows.count(where: { $0.cells >= header.cells || $0.used > titleWidth }) > rows.count,
-      !isTable(records[..<index], above: rows.count)
+      !isTable(records[..<index], above: rows.count), !hasUnnamedColumns(upTo: index)
     else { return false }
     if isHeader(index, rows: 3) { return true }
     // Without values below names, a title could be the header of one column, and the header a row.
@@ -186,6 +186,24 @@ struct RecordProbe {
     if header.followsEmptyLine { return format.hasHeader ?? fields(of: header)[0].mayBeName }
     let isSentence: Bool = fields(of: records[0]).contains { $0.trimmed.contains(32) }
     return areNames(header) && header.used > 2 && rows.count >= index && (isSentence || format.delimiter == [44])
+  }
+
+  /// Whether the first record is a header without names for its last columns, in which the record at `index` has
+  /// remarks. A spreadsheet pads a title with delimiters in the same way.
+  /// - Precondition: a record follows that at `index`.
+  private func hasUnnamedColumns(upTo index: Int) -> Bool {
+    let (first, wider): (Record, Record) = (records[0], records[index])
+    let rows: ArraySlice<Record> = records[(index + 1)...]
+    guard first.cells == wider.cells, areNames(first) else { return false }
+    // A column whose values begin only below the wider record has its name there.
+    let above: [[TextField]] = records[...index].map(fields)
+    let isNamedThere: Bool = fields(of: records[index + 1]).prefix(first.used).enumerated().contains { column, cell in
+      Self.isValue(cell) && !CellWords.isNullMark(above[index][column].trimmed)
+        && !above.contains { column < $0.count && Self.isValue($0[column]) }
+    }
+    if isNamedThere { return false }
+    return 2 * rows.count(where: { $0.used > first.used }) <= rows.count
+      || 2 * first.used > wider.used && !wider.followsEmptyLine
   }
 
   /// Whether narrower records are a table of their own, which is no shorter than the one below.
