@@ -67,7 +67,13 @@ struct TextOpening {
       // Blanks do not show which cell of a short row is missing.
       other.nullPadding = format.nullPadding ?? false
       let probe = RecordProbe(from: start, to: end, other)
-      if Self.isAligned(probe) { best = probe } else if best.fit == 0 { doubtOneColumn(others, aligned: probe, base) }
+      // Tabs that leave only some rows short are the delimiter, unless there are runs of blanks.
+      let keepsTabs: Bool = best.fit == 2 && !best.hasRowNames && !probe.records.contains(where: probe.hasRunOfBlanks)
+      if !keepsTabs, Self.isAligned(probe) {
+        best = probe
+      } else if best.fit == 0 {
+        doubtOneColumn(others, aligned: probe, base)
+      }
     }
     isUncertain = best.format.delimiter != format.delimiter && (best.fit < 3 || best.format.isAligned)
     format = best.format
