@@ -148,6 +148,14 @@ def test_times_without_a_zone_stay_and_decide_nothing():
         assert session.sql("exec t from NEW_YORK")[0] == dt.datetime(2024, 3, 15, 9, 30)
 
 
+@pytest.mark.parametrize("way", ["pandas", "polars", "arrow", "loadParquet", "feather::load"])
+def test_a_frame_without_rows_decides_nothing(way):
+    read = ZONED.get(way) or from_file("feather", write_feather, 'feather::load("{}")')
+    with weir.connect() as session:
+        assert len(read(session, pd.DatetimeIndex(NEW_YORK.t)[:0])) == 0
+        assert session.run(TEXT).hour == 13
+
+
 def test_the_parameters_of_the_db_api():
     with weir.dbapi.connect(":memory:") as connection:
         cursor = connection.cursor()

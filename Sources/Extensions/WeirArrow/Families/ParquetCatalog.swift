@@ -225,7 +225,7 @@ private final class ParquetArguments {
   func columnsToRead(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
     var (names, read) = try columns(call)
     call.session.site.notifyOnce(read.compactMap(\.notice))
-    for index in read.indices {
+    for index in read.indices where footer.rowGroups.contains(where: { $0.rowCount > 0 }) {
       try call.session.arrowTimes.apply(to: &read[index].field, column: names[index], on: zoneDisk)
     }
     return (names, read)

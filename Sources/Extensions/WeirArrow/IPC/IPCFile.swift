@@ -133,7 +133,7 @@ struct IPCFile {
     var root = ArrowField(name: "", format: "+s")
     root.children = chosen.map(\.field)
     root.pandasText = names == nil ? pandasText : nil
-    try times.apply(to: &root, column: "", on: host.disk)
+    if try rowCount() > 0 { try times.apply(to: &root, column: "", on: host.disk) }
     for index in root.children.indices { adjust(&root.children[index]) }
     // The reader refuses types whose buffers are not checked.
     let reader = try ArrowReader(root, on: host, noteLoss: times.noteLoss)

@@ -54,11 +54,15 @@ package final class ArrowReader {
     defer { stream.pointee.releaseOnce() }
     var schema = try schema(of: stream)
     defer { schema.releaseOnce() }
-    let reader = try ArrowReader(schema, times, on: host)
+    var last: ArrowReader?
     while true {
       var array = try next(of: stream)
-      guard array.release != nil else { return try reader.finish() }
+      guard array.release != nil else { return try (last ?? ArrowReader(schema, nil, on: host)).finish() }
       defer { array.releaseOnce() }
+      // Without rows there is no instant whose zone the session could adopt.
+      if last?.rowCount == 0 { last = nil }
+      let reader = try last ?? ArrowReader(schema, array.length == 0 ? nil : times, on: host)
+      last = reader
       try reader.append(array)
     }
   }
@@ -113,7 +117,7 @@ package final class ArrowReader {
     guard schema.release != nil, array.release != nil else {
       throw KernelError.invalidArrow("the array is released already")
     }
-    let reader = try ArrowReader(schema, times, on: host)
+    let reader = try ArrowReader(schema, array.length == 0 ? nil : times, on: host)
     try reader.append(array)
     return try reader.finish()
   }

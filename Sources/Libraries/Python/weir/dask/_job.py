@@ -122,7 +122,7 @@ class Job:
                 # Every session adopts the same zone, whichever frame it gets first.
                 zoned = [kind for schema in self.schemas.values() for kind in schema.types if getattr(kind, "tz", None)]
                 if zoned:
-                    session.run("size", pyarrow.array([], zoned[0]))
+                    session.run("size", pyarrow.array([0], zoned[0]))
                 session.upload({**self.values, **self.paths})
                 session.run(self.script)
                 yield session
