@@ -321,7 +321,6 @@ extension Lowerer {
     return query
   }
 
-  /// See `TreeRewriter.countingConstants`. The other queries of the statement may read time-series tables.
   /// Puts the operand of `sum(a * b) filter (where c)` into a branch of `c`, so that a rejected row may overflow.
   private func guardingFilters(in query: SelectStatement) throws -> SelectStatement {
     guard query.hasPart(where: { $0.withoutFilter.condition != nil }) else { return query }
@@ -344,6 +343,7 @@ extension Lowerer {
     return (call.callee.plainName.flatMap(function(named:)) as? BuiltinFunction)?.declaration.stability != .immutable
   }
 
+  /// See `TreeRewriter.countingConstants`. The other queries of the statement may read time-series tables.
   private func countingConstants(in written: SelectStatement, _ words: NameCollector) throws -> SelectStatement {
     guard written.source != nil, mayCountConstants(words) else { return written }
     let rewriter: TreeRewriter = .countingConstants

@@ -161,7 +161,8 @@ extension Lowerer {
       return DynamicCallNode(known, argumentNodes(arguments, scope), fallback: nil, span: span)
     }
     let call = staticCall(function, arguments, scope, at: span)
-    guard let run = scope.columns?.subqueryResults, (function as? BuiltinFunction)?.declaration.stability == .stable
+    guard let run = scope.columns?.subqueryResults, let declaration = (function as? BuiltinFunction)?.declaration,
+      declaration.stability == .stable, declaration.outsideInput == .clock
     else { return call }
     return StableCallNode(call, run)
   }

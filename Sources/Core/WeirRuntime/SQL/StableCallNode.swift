@@ -1,7 +1,7 @@
 import WeirSyntax
 import WeirTables
 
-/// A call of a `Stability.stable` function in a query. All such calls of one run see the same time, in whichever part
+/// A call of `now` or `today` in a query. All such calls of one run see the same time, in whichever part
 /// of the rows they are evaluated.
 final class StableCallNode: Node {
   let call: Node

@@ -91,7 +91,7 @@ extension Frame {
   package func table(_ node: Node) throws -> Cell {
     guard let statement else { return try node.eval(self) }
     Simulation.offerTurn()
-    if let call = ((node as? StableCallNode)?.call ?? node) as? CallNode { return try call.table(in: statement, self) }
+    if let call = node as? CallNode { return try call.table(in: statement, self) }
     guard let name = (node as? LateNameNode)?.name else { return try node.eval(self) }
     if let known = statement.sharedTables[name] { return known.cell.copy() }
     let value = try node.eval(self)

@@ -34,7 +34,7 @@ enum PartitionCalls {
     let session = SessionFactory.isolatedHelper(of: running, output: running.output)
     session.measureStack()
     // Rows lie where the function put them, so it has to keep its meaning.
-    session.zone.set(.utc)
+    session.zone.set(.utc, isNamed: false)
     session.legacy = StoredCode.rules { $0 == function.definitions.last } ?? .unmarkedFunctions
     session.runsPartitionFunction = true
     for text in function.definitions {

@@ -3,12 +3,13 @@ import WeirStorage
 import WeirTables
 
 extension SessionContext {
-  /// The zone of `now`, `today`, `localtime` and `gmtime`.
-  package var localZone: TimeZone { clientZone ?? host.clock.localZone }
+  /// The zone of `localtime` and `gmtime`.
+  package var localZone: TimeZone { clientZone ?? zone.zoneOfConversions(host.clock) }
 
   /// The local time that `now` and `today` return, in nanoseconds.
   package var localTime: Int64 {
-    fixedTime ?? WriteRound.noting(.now, number: host.clock.localNanoseconds(in: clientZone))
+    fixedTime
+      ?? WriteRound.noting(.now, number: host.clock.localNanoseconds(in: clientZone ?? zone.zoneOfClock(host.clock)))
   }
 
   /// The zone in which time-series tables take and show times.

@@ -13,6 +13,9 @@ package final class SessionZone: Sendable {
     fileprivate var isNamed: Bool = false
     fileprivate var isProposed: Bool = false
     fileprivate var repeated: RepeatedTimes = RepeatedTimes()
+    /// The zone that the clock has shown since its first use; nil before that.
+    fileprivate var clock: TimeZone?
+    fileprivate var isClockCompared: Bool = false
 
     package init() {}
   }
@@ -43,6 +46,7 @@ package final class SessionZone: Sendable {
       state.zone = zone
       state.isNamed = isNamed
       state.isProposed = false
+      state.clock = isNamed ? zone : nil
       isUTC.store(zone.isUTC, ordering: .relaxed)
     }
   }
@@ -68,8 +72,48 @@ package final class SessionZone: Sendable {
     }
   }
 
-  package func withdrawProposal() { state.withLock { if $0.isProposed { $0 = State() } } }
+  package func withdrawProposal() {
+    state.withLock { state in
+      guard state.isProposed else { return }
+      let clock: TimeZone? = state.clock
+      state = State()
+      state.clock = clock
+    }
+  }
+
   package func confirmProposal() { state.withLock { $0.isProposed = false } }
+
+  /// The zone of `localtime` and `gmtime`. Their first call fixes the clock to `TZ`, unless it has a zone already,
+  /// because a program that converts times by itself means that zone.
+  package func zoneOfConversions(_ machine: any Clock) -> TimeZone {
+    let local: TimeZone = machine.localZone
+    return state.withLock { state in
+      let zone: TimeZone = state.clock ?? local
+      state.clock = zone
+      return zone
+    }
+  }
+
+  /// The zone of `now` and `today`: the session's, or else that of `TZ`. Only `set` changes it after the first call,
+  /// so that the clock does not jump when the session adopts a zone.
+  package func zoneOfClock(_ machine: any Clock) -> TimeZone {
+    let local: TimeZone = machine.localZone
+    let (shown, adopted): (TimeZone, TimeZone?) = state.withLock { state in
+      let shown: TimeZone = state.clock ?? state.zone ?? local
+      state.clock = shown
+      guard let own = state.zone, !state.isNamed, !state.isClockCompared else { return (shown, nil) }
+      state.isClockCompared = true
+      return (shown, own)
+    }
+    guard let adopted else { return shown }
+    let second: Int64 = machine.wallNanoseconds() / 1_000_000_000
+    if adopted.offsetSeconds(atUTC: second) != local.offsetSeconds(atUTC: second) {
+      notify(
+        "the session has adopted the time zone \(adopted.name), and `TZ` is \(local.name); `now` and `today` show "
+          + "\(shown.name); begin with `set timezone 'NAME'` to choose one zone for imported times and the clock")
+    }
+    return shown
+  }
 
   /// The zone for a string with an offset, which has no rules to adopt; nil for UTC.
   func zoneOfStrings() -> TimeZone? { isUTC.load(ordering: .relaxed) ? nil : adopt(.utc) }
