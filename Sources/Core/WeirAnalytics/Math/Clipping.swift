@@ -48,6 +48,7 @@ package enum Clipping {
       return try clipped.castScalar(to: value.elementType, scale: value.scale)
     }
     guard let result = flat(clipped), let original = flat(value) else { return clipped.copy() }
+    try Loss.checkRange(of: result, result.type, for: original)
     let typed = try result.cast(to: original.type, scale: original.scale)
     let bounds = [original, flat(low), flat(high)].compactMap { $0 }.filter { $0.count == typed.count && $0.hasNull }
     guard !bounds.isEmpty else { return try reshaped(typed, like: value) }

@@ -47,6 +47,8 @@ extension StandardCatalog {
     if call.has(3) {
       guard call[3].isScalar else { throw call.expected(3, "a scalar") }
       vector = try Vector.repeating(try call[3].cast(to: type, scale: scale), count: count)
+      let fill: Vector = try Vector.repeating(call[3], count: 1)
+      try Loss.checkRange(of: fill, fill.type, for: vector)
     } else {
       vector = try Vector.zeros(type, count: count, scale: scale)
     }

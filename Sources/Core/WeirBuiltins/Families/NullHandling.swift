@@ -123,6 +123,8 @@ enum NullTests {
     let first = try elements(call, 0) ?? Vector.repeating(call[0], count: rows)
     let second = try elements(call, 1) ?? Vector.repeating(call[1], count: rows)
     guard first.count == second.count else { throw KernelError.shape("\(call.name): `X` and `Y` differ in length") }
+    try Loss.checkRange(
+      of: try second.gather((0..<rows).filter { first.isNull(at: $0) == fromSecondWhereNull }), second.type, for: first)
     let both = try first.emptyLike(capacity: rows * 2)
     try both.append(contentsOf: first)
     try both.append(contentsOf: second)

@@ -31,6 +31,17 @@ extension Loss {
     try check(value, as: vector.type, scale: vector.scale, in: "\(form)")
   }
 
+  /// Refuses integers that are out of the range of a vector of narrower integers, whose type they are about to get.
+  package static func checkRange(
+    of values: @autoclosure () throws -> Vector, _ type: ElementType, for vector: Vector
+  )
+    throws
+  {
+    guard type.category == .integral, vector.type.category == .integral, type.storage.width > vector.type.storage.width
+    else { return }
+    try check(.vector(try values()), for: vector)
+  }
+
   @discardableResult
   package static func check(
     _ values: Vector, for column: Vector, named name: String, isUpdate: Bool = false
