@@ -12,11 +12,15 @@ struct DayMatches {
   init() {}
 
   /// - Parameter dayColumns: as `PartitionView.dayColumns`.
-  init(_ conditions: [Expression], _ dayColumns: [Int], of layout: SourceRows, _ scope: Scope, _ frame: Frame) throws {
+  /// - Parameter isChange: whether `!=` counts too, with which a change would reach the rest of that day.
+  init(
+    _ conditions: [Expression], _ dayColumns: [Int], of layout: SourceRows, _ scope: Scope, _ frame: Frame,
+    isChange: Bool
+  ) throws {
     guard !dayColumns.isEmpty, !conditions.isEmpty else { return }
     let query: QueryExecution = try QueryExecution(SelectStatement(), layout, frame, scope)
     var place: Int = 0
-    _ = try Self.replacingSides(of: conditions) { side, other in
+    _ = try Self.replacingSides(of: conditions, includesUnequal: isChange) { side, other in
       defer { place += 1 }
       guard query.binder.column(side).map(dayColumns.contains) == true, try Self.isDate(other, query) else {
         return side
@@ -60,15 +64,17 @@ struct DayMatches {
 
   /// Replaces each side of the `=` and the first operand of the `in` under `and`, `or` and `not`.
   private static func replacingSides(
-    of conditions: [Expression], by replace: (_ side: Expression, _ other: Expression) throws -> Expression
+    of conditions: [Expression], includesUnequal: Bool = false,
+    by replace: (_ side: Expression, _ other: Expression) throws -> Expression
   ) throws -> [Expression] {
     func replaced(_ test: Expression) throws -> Expression {
       try NestingLimit.checkStack()
       switch test.kind {
       case .unary(.not, _), .binary(.and, _, _), .binary(.or, _, _), .binary(.orSign, _, _):
         return try test.mapChildren(replaced)
-      case .binary(.equal, let left, let right):
-        return Expression(.binary(.equal, try replace(left, right), try replace(right, left)), span: test.span)
+      case .binary(let operation, let left, let right)
+      where operation == .equal || operation == .notEqual && includesUnequal:
+        return Expression(.binary(operation, try replace(left, right), try replace(right, left)), span: test.span)
       default:
         guard let call = PlainCall(test), call.name == "in", call.arguments.count == 2 else { return test }
         var sides: [Expression] = [try replace(call.arguments[0], call.arguments[1]), call.arguments[1]]

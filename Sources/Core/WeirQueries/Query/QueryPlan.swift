@@ -247,7 +247,8 @@ package final class QueryPlans {
   /// Finds the `DayMatches` of this run. It comes before `plan`.
   /// - Parameter columns: the timestamps that are partitioned by their dates.
   func findDayMatches(_ columns: [Int], of layout: SourceRows, _ frame: Frame) throws {
-    let found: DayMatches = try DayMatches(statement.conditions, columns, of: layout, scope, frame)
+    let found: DayMatches = try DayMatches(
+      statement.conditions, columns, of: layout, scope, frame, isChange: changeGuard != nil)
     guard changeGuard == nil else { return try found.refuse(in: frame.session) }
     if found.places != dayMatches.places { (dayMatches, known) = (found, []) }
   }
