@@ -268,6 +268,7 @@ def test_other_partitions_decide_columns_and_types(s3, tmp_path):
 
 def test_skipping_objects_keeps_the_meaning_of_a_query(s3, tmp_path):
     for key, columns in {"1": {"a": [1], "n": [2]}, "2": {"a": [2], "n": [2]}, "x": {"a": [9], "late": [5]}}.items():
+        columns.setdefault("n", pa.array([None], "int64"))
         (tmp_path / f"t/k={key}/a=0").mkdir(parents=True)
         pq.write_table(pa.table(columns), tmp_path / f"t/k={key}/a=0/0.parquet")
         s3.answer[f"t/k={key}/a=0/0.parquet"] = (tmp_path / f"t/k={key}/a=0/0.parquet").read_bytes()

@@ -266,7 +266,7 @@ def test_functions_of_text_get_keys_as_their_folders_spell_them(s: weir.Session)
 
 def test_parquet_files_with_other_columns(s: weir.Session) -> None:
     pq.write_table(pa.table({"a": pa.array([1], "int32"), "b": ["x"], "odd": [1], "none": [None]}), "1.parquet")
-    pq.write_table(pa.table({"odd": ["y"], "a": [2.5], "c": [{"x": [1, 2]}], "none": ["n"]}), "2.parquet")
+    pq.write_table(pa.table({"odd": ["y"], "a": [2.5], "c": [{"x": [1, 2]}], "none": ["n"], "b": [None]}), "2.parquet")
     rows = s.run('select a, b, c_x, none from "*.parquet"').fetchall()
     assert rows == [(1.0, "x", None, None), (2.5, None, [1, 2], "n")]
     with pytest.raises(weir.Error, match="`odd`: it is LONG in '1.parquet' and STRING in '2.parquet'"):
