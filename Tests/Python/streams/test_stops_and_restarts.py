@@ -187,3 +187,13 @@ def test_a_query_reads_all_retained_rows(tmp_path, made):
     assert run(tmp_path, start + check) == right
     limited = start.replace("`kept)", "`kept, cacheSize=1000)")
     assert run(tmp_path, limited + "exec count(*) from kept") == ["1000"]
+
+
+def test_the_rows_after_a_cleared_source_are_new(tmp_path):
+    tables = "enableTableShareAndPersistence(streamTable(1:0, [`id], [INT]), `ticks)\n" + ARCHIVE + "go\n"
+    copy = """topic = subscribeTable(tableName="ticks", offset=-2, handler=archive, msgAsTable=true, persistOffset=true)
+        flushStreaming()
+        exec id from archive"""
+    assert run(tmp_path, tables + "insert into ticks values (1 2 3)\n" + copy) == ["[1,2,3]"]
+    run(tmp_path, tables + "clearTablePersistence(ticks)")
+    assert run(tmp_path, tables + "insert into ticks values (4 5 6 7)\n" + copy) == ["[1,2,3,4,5,6,7]"]

@@ -166,9 +166,13 @@ final class OffsetFolder: @unchecked Sendable {
   func cutAll(ofTable table: String, below end: Int) throws {
     guard let site else { return }
     for name in try names(ofTable: table) {
-      guard let file = try find(StreamHub.publisher(site) + key(of: name).path),
-        let offset = try TopicOffset.stored(in: file, on: disk), offset >= end
-      else { continue }
+      guard let file = try find(StreamHub.publisher(site) + key(of: name).path) else { continue }
+      let isBeyond: Bool = (try TopicOffset.stored(in: file, on: disk) ?? -1) >= end
+      // The rounds of its journal would stand for the new rows, whose results every table would then skip.
+      if isBeyond || end == 0 {
+        try StreamHub.removeJournal(in: FilePath.join(directory, name + JournalFiles.ending), at: site)
+      }
+      guard isBeyond else { continue }
       // Synced before the first new row is, or another crash would make the old offset look valid.
       try TopicOffset(at: file, on: disk, syncs: true).store(end - 1)
     }
