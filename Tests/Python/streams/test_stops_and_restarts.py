@@ -197,3 +197,19 @@ def test_the_rows_after_a_cleared_source_are_new(tmp_path):
     assert run(tmp_path, tables + "insert into ticks values (1 2 3)\n" + copy) == ["[1,2,3]"]
     run(tmp_path, tables + "clearTablePersistence(ticks)")
     assert run(tmp_path, tables + "insert into ticks values (4 5 6 7)\n" + copy) == ["[1,2,3,4,5,6,7]"]
+
+
+def test_an_engine_without_its_snapshot_writes_its_results_again(tmp_path):
+    tables = "enableTableShareAndPersistence(streamTable(1:0, [`id], [INT]), `ticks)\n" + ARCHIVE + "go\n"
+    feed = f"""sums = createReactiveStateEngine(name="sums", metrics=<cumsum(id)>, dummyTable=ticks,
+            outputTable=archive, snapshotDir="{tmp_path}/saved", snapshotIntervalInMsgCount=100)
+        topic = subscribeTable(tableName="ticks", actionName="sums", offset=0, handler=sums, msgAsTable=true,
+            persistOffset=true, handlerNeedMsgId=true)
+        flushStreaming()
+        unsubscribeTable(tableName="ticks", actionName="sums")
+        exec id from archive"""
+    (tmp_path / "saved").mkdir()
+    assert run(tmp_path, tables + "insert into ticks values (1 2 3)\n" + feed) == ["[1,3,6]"]
+    for file in (tmp_path / "saved").iterdir():
+        file.unlink()
+    assert run(tmp_path, tables + feed) == ["[1,3,6,1,3,6]"]

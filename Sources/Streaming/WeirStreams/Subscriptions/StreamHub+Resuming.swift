@@ -10,6 +10,8 @@ extension StreamHub {
       endedSubscriptions.first { $0.topic == topic && $0.progress.hasFile && $0.pipelineNode.owner == nil }
     }
     if let saved, saved.hasDurableSource {
+      // Rows that a later subscription reads again are no replay.
+      try journals.removeFiles(in: offsetFolder.journalPath(of: topic))
       try saved.progress.leaveToSnapshots()
     } else {
       _ = try removeOffset(of: topic)
