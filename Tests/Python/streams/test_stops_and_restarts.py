@@ -213,3 +213,19 @@ def test_an_engine_without_its_snapshot_writes_its_results_again(tmp_path):
     for file in (tmp_path / "saved").iterdir():
         file.unlink()
     assert run(tmp_path, tables + feed) == ["[1,3,6,1,3,6]"]
+
+
+def test_a_replay_does_not_truncate_the_rows_that_it_skips(server):
+    graph = """if (!existsDatabase("dfs://d")) {
+            made = database("dfs://d", VALUE, 1..3).createPartitionedTable(table(1:0, `k`v, [INT, INT]), `t, `k)
+        }
+        def replace(rows) { truncate("dfs://d", `t); loadTable("dfs://d", `t).append!(rows) }
+        g = createStreamGraph("g")
+        out = g.source("s", `k`v, [INT, INT]).sink(replace)
+        g.submit()
+        """
+    query = 'flushStreaming(); exec sum(v) from loadTable("dfs://d", `t)'
+    start(server, graph).rows('appendOrcaStreamTable("s", table([1] as k, [7] as v)); 1')
+    assert server.rows(query) == [[7]]
+    server.stop(signal.SIGKILL)
+    assert run(server.directory, graph + query) == ["7"]

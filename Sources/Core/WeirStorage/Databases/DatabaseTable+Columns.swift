@@ -100,7 +100,15 @@ extension DatabaseTable {
   /// Removes all rows.
   package func truncate() throws {
     try check(.delete)
-    try database.reserve.freeingSpace { try altering { try publish { $0.partitions = PartitionMap() } } }
+    // A replay skips the appends that follow, so it has to skip this too.
+    let round: WriteRound? = WriteRound.ofTask
+    let mark: WriteMark? = try round?.mark(for: self, adding: nil)
+    if let round, let mark, round.repeats(mark, in: current.positions) { return }
+    func empty(_ version: inout DatabaseTableVersion) {
+      version.partitions = PartitionMap()
+      if let mark { version.positions.add(mark) }
+    }
+    try database.reserve.freeingSpace { try altering { try publish(empty) } }
   }
 
   func checkDropOfPartitions() throws {
