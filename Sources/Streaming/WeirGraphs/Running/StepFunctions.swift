@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirStreams
 import WeirTables
 
@@ -11,6 +12,8 @@ final class ScriptStep: BatchFunction {
   private let variables: GraphVariables
   /// The keys of the engine's own variables, which the function gets before the rows.
   private let ownKeys: [String]
+  /// The round of the last call. Further calls in that round go on with its random numbers.
+  private var seededRound: Int?
   /// Whether a later step needs the result.
   var isResultUsed: Bool = true
   /// The names of the columns that later steps expect. A result that has them in another order is rearranged.
@@ -49,7 +52,9 @@ final class ScriptStep: BatchFunction {
       slab[index] = try variables.value(key).cell.copy()
     }
     slab[ownKeys.count] = .table(try Table(names: rows.names, columns: rows.columns.map { $0.sharingHeader() }))
-    session.seedForRound()
+    let round: Int? = WriteRound.ofTask?.number
+    if round != seededRound { session.seedForRound() }
+    seededRound = round
     let result: Cell = try GraphVariables.current.withValue(variables) {
       try session.callFromOutside(function, slab.cells, count: ownKeys.count + 1)
     }
