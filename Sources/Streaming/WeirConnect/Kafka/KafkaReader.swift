@@ -320,7 +320,9 @@ final class KafkaReader: @unchecked Sendable {
       let (key, isChosen): (TopicPartition, Bool) = (entry.key, entry.isChosen)
       var source: Source = Source(key: key)
       if !isChosen { update(key) { source = $0 } }
-      let (writer, first): (PartitionWriter, Int64) = resume(entry, after: committed?[key])
+      var commit: PartitionOffset? = committed?[key]
+      if !isChosen, committed != nil, commit?.offset ?? -1 < 0 { commit = commitStart(of: key, at: stored[key]) }
+      let (writer, first): (PartitionWriter, Int64) = resume(entry, after: commit)
       source.writer = writer
       source.start = max(first, stored[key] ?? .min)
       source.durable = max(source.durable, initialOffsets[key] ?? PartitionOffset.invalid)
@@ -345,6 +347,18 @@ final class KafkaReader: @unchecked Sendable {
     }
   }
 
+  /// Gives a partition without a commit a new writer. Its broker or topic may be new, so a table's position for the
+  /// same names would skip messages.
+  /// - Returns: nil for a job that never commits, or that has no first offset.
+  private func commitStart(of key: TopicPartition, at stored: Int64?) -> PartitionOffset? {
+    let first: Int64 = client.settings.firstOffset
+    guard commitsBatches || client.commitsByItself, first != PartitionOffset.invalid,
+      let marks = persist({ try consumer.watermarks(of: key, milliseconds: Self.queryMilliseconds) })
+    else { return nil }
+    let start: Int64 = stored ?? (first == PartitionOffset.end ? marks.high : marks.low)
+    return PartitionOffset(key: key, offset: start, metadata: newWriter(of: key, at: start).metadata)
+  }
+
   /// Returns the writer of a partition, and the offset at which it goes on; a negative one if there is none.
   private func resume(_ entry: PartitionOffset, after commit: PartitionOffset?) -> (PartitionWriter, Int64) {
     let offset: Int64 = entry.isChosen ? entry.offset : commit?.offset ?? .min
@@ -352,13 +366,17 @@ final class KafkaReader: @unchecked Sendable {
       offset < 0
       ? PartitionWriter(of: entry.key, in: client.settings.group) : PartitionWriter(metadata: commit?.metadata ?? "")
     if let own, !entry.isChosen { return (own, persist { try nextOffset(own) }.flatMap(\.self) ?? offset) }
+    return (newWriter(of: entry.key, at: offset), offset)
+  }
+
+  private func newWriter(of key: TopicPartition, at offset: Int64) -> PartitionWriter {
     var random: SeededRandom = client.context.events.session.host.entropy.makeRandom(for: "kafka")
     let new: PartitionWriter = PartitionWriter(id: random.next())
     if offset >= 0, commitsBatches || client.commitsByItself {
       // A later commit makes up for a failure.
-      try? consumer.commit([PartitionOffset(key: entry.key, offset: offset, metadata: new.metadata)])
+      try? consumer.commit([PartitionOffset(key: key, offset: offset, metadata: new.metadata)])
     }
-    return (new, offset)
+    return new
   }
 
   /// Lets the writer catch up and commits, so that the next owner of the partitions repeats nothing. A writer that

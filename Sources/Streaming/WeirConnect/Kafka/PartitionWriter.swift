@@ -12,7 +12,7 @@ struct PartitionWriter: Equatable {
 
   init(id: UInt64) { self.id = id }
 
-  /// The writer of a group that has committed nothing.
+  /// The writer of a job that never commits, or cannot read its commit.
   init(of key: TopicPartition, in group: String) { id = WriteMark.key("\(group)\n\(key.topic)\n\(key.partition)") }
 
   /// Nil for the commit of anybody else.
