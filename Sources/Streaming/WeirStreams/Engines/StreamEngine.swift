@@ -64,6 +64,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let graph: PipelineSet
   /// Nil unless it is a step of a stream graph.
   private let rounds: GraphRounds?
+  private let isOfGraph: Bool = PipelineOwner.builder != nil
   let lanes: [DispatchLane]
   /// Nil unless its core is an `OrderedJoin`.
   let joinOrder: InputOrder?
@@ -127,6 +128,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let confinement: EngineConfinement?
   /// The time zone of the creator, which holds whichever session brings the rows.
   private let zone: SessionZone
+  /// A copy of the static property, whose lazy initialisation each row would test.
+  private let zoneOfTask: TaskLocal<SessionZone> = SessionZone.ofTask
   /// The creator's name, or the administrator's once the creator's account is deleted.
   private let owner: @Sendable () -> String
   private let lineage = RowLineage()
@@ -649,10 +652,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       let hasAccounts: Bool = AccessGate.isActive
       let outer: RowLineage? = hasAccounts ? lineage.becomeCurrent() : nil
       defer { if hasAccounts { RowLineage.ofTask.value = outer } }
-      let outerZone: SessionZone? = SessionZone.ofTask.value
-      SessionZone.ofTask.value = zone
-      defer { SessionZone.ofTask.value = outerZone }
-      full = try visits ? visiting { try whole(body) } : hold { try whole(body) }
+      full = try zoneOfTask.withValue(zone) {
+        try visits ? visiting { try whole(body) } : hold { try whole(body) }
+      }
     } catch {
       note(error)
       throw error
@@ -665,16 +667,19 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// Lets a batch end although the task is asked to stop. A graph stops at once, because it replays the batch.
   @inline(__always)
   private func whole(_ batch: () throws -> PostponedWaits.Collected?) throws -> PostponedWaits.Collected? {
-    if let refusal { throw refusal }
-    let defers: Bool = pipelineNode.owner == nil && StopFlag.deferring()
+    if refusal != nil { try refuse() }
+    let defers: Bool = !isOfGraph && StopFlag.deferring()
     defer { if defers { StopFlag.endDeferring() } }
     return try batch()
   }
 
+  @inline(never)
+  private func refuse() throws { if let refusal { throw refusal } }
+
   /// Refuses further rows if a stop has kept results from the output, whose rows the states have taken.
   @inline(never)
   private func noting(failedOutput error: any Error) -> any Error {
-    if ScriptError(error, at: .none).kind == .interrupted, states != nil, pipelineNode.owner == nil {
+    if ScriptError(error, at: .none).kind == .interrupted, states != nil, !isOfGraph {
       refusal = KernelError.value("the engine `\(name)` takes no more rows, because a stop has lost results")
     }
     return error
