@@ -13,7 +13,7 @@ extension Value {
     return Value(try SessionZone.ofTask.withValue(session.zone) { try ExactForm.local(content, exact, in: zone) })
   }
 
-  /// The same for the columns of a table. Any other value stays as it is.
+  /// Converts the instants in a table's columns to the session's zone. Any other value stays as it is.
   func withLocalColumns(in session: SessionContext) throws -> Value {
     guard let origins, let table = content.table?.snapshot else { return self }
     var (columns, hasInstants): ([Vector], Bool) = (table.columns, false)

@@ -40,7 +40,7 @@ struct TableManifest: Sendable {
   /// Of each table that had a change in common with this one, which decided it: the last such change, by the version
   /// that this table got by it. Without those of the log.
   var decisions: [UInt64: Int] = [:]
-  /// Those of the log may be later.
+  /// The positions of the table's writers. The log may have later ones.
   var positions = WritePositions()
 
   static let kind: FormatMark = "weirtbl1"

@@ -28,7 +28,7 @@ final class GraphRun: @unchecked Sendable {
   }
 
   let variables: GraphVariables = GraphVariables()
-  /// Those of the restored checkpoint.
+  /// The marks of the restored checkpoint.
   let marks: GraphMarks = GraphMarks()
   var deadLetters: DeadLetterTable?
   /// Whether the file of the ledger belongs to this run.

@@ -4,7 +4,7 @@ import WeirStorage
 import WeirStreams
 import WeirTables
 
-// What a start does between its record and its first new row.
+// The steps of a start between reading the graph's record and taking its first new row.
 extension GraphWiring {
   private static let replicaWaitMilliseconds: Int = 30_000
   private static let replicaPauseNanoseconds: Int64 = 10_000_000

@@ -113,7 +113,7 @@ final class Pipeline: @unchecked Sendable {
   private let hasOneEngine: Bool
   /// Whether the rows of one subscription alone decide its results, so that their positions hold in a replay.
   let isRepeatable: Bool
-  /// Those of the graphs among its nodes.
+  /// The rounds of the graphs among its nodes.
   let rounds: [GraphRounds]
 
   init(_ nodes: [PipelineNode]) {

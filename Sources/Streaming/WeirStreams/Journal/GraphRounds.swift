@@ -18,7 +18,7 @@ package final class GraphRounds: @unchecked Sendable {
 
   /// Nil for a graph without checkpoints.
   package var journal: PipelineJournal?
-  /// Those of earlier steps come first.
+  /// The mergers of earlier steps come first.
   package var mergers: [CopyMerger] = []
   /// Called when a merger holds rows after a round.
   package var didHoldRows: (() -> Void)?

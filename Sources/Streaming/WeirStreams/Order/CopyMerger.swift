@@ -64,7 +64,7 @@ package final class CopyMerger: @unchecked Sendable {
   }
 
   private final class Copy {
-    /// Those that feed only this copy.
+    /// The subscriptions that feed only this copy.
     var subscriptions: [Subscription] = []
     var pieces: [Piece] = []
     /// False if its rows are sorted, which needs all of them.

@@ -87,7 +87,7 @@ package final class SeriesSite: @unchecked Sendable {
   var dropCount = 0
   /// Grows when the columns of a view may have changed.
   var schemaVersion = 0
-  /// Those of all tables. The number of a writer includes the name of its table.
+  /// The writers' positions in all tables. The number of a writer includes the name of its table.
   let positions: Mutex<WritePositions> = Mutex(WritePositions())
   /// Whether the script has ended without an interrupt.
   private var endsNormally = false

@@ -46,7 +46,7 @@ final class CopiesCore: RoutingCore {
   }
 }
 
-/// What one parallel copy leaves for the steps after its `sync`.
+/// The results that one parallel copy leaves for the steps after its `sync`.
 final class CopyResults {
   static let current: TaskLocal<CopyResults> = TaskLocal<CopyResults>()
 
