@@ -35,6 +35,7 @@ extension LanguageCatalog {
     try columns.text("step") { $0.step }
     try columns.text("semantics") { $0.semantics }
     try columns.text("health") { $0.health }
+    try columns.text("node") { $0.node }
     return .table(try columns.table())
   }
 

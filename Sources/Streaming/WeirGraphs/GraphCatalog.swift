@@ -34,6 +34,7 @@ package enum GraphCatalog {
     awaitReplicas: () -> Set<String>? = { nil }
   ) -> Bool {
     let session: SessionContext = sessions.makeSession(at: site, cancellation: cancellation)
+    for group in site.graphGroups { group.keepGraphs(with: GraphBoard.keeper(with: sessions)) }
     do {
       return try session.enterFromOutside { try GraphBoard.of(session).resume(in: session, awaitReplicas) }
     } catch {

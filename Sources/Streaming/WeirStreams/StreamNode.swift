@@ -32,6 +32,8 @@ package struct StreamNode: Sendable {
   /// The delivery guarantee of a graph, as in `getStreamGraphMeta`.
   package var semantics = ""
   package var health = ""
+  /// The node of a cluster on which a graph runs.
+  package var node = ""
 
   package init(_ kind: Kind, _ name: String, detail: String) {
     self.kind = kind

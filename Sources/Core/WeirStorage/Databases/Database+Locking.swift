@@ -46,7 +46,9 @@ extension DatabaseTable {
     guard !round.repeats(mark, in: current.positions) else { return }
     // A function in an `update` may write to other tables.
     try WriteRound.acting(in: round.given == nil ? round : nil) {
-      try MarkedWrite.current.withValue(MarkedWrite(table: self, mark: mark)) { try holdingColumns(body) }
+      do {
+        try MarkedWrite.current.withValue(MarkedWrite(table: self, mark: mark, in: round)) { try holdingColumns(body) }
+      } catch  where ErrorCause.of(error) == MarkedWrite.overtaken {}
     }
   }
 

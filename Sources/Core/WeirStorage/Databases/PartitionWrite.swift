@@ -397,11 +397,11 @@ struct PartitionWrite {
     try onDisk { try table.database.disk.sync(written.map(\.path) + directories.sorted()) }
   }
 
-  func apply(to version: inout DatabaseTableVersion) {
+  func apply(to version: inout DatabaseTableVersion) throws {
     if let newDefinition { version.definition = newDefinition }
     if hasNewShape { version.definition.acceptsOlderRows = false }
     for (path, partition) in changed { version.partitions[path] = partition }
-    if let write = MarkedWrite.current.value, write.table === table { version.positions.add(write.mark) }
+    if let write = MarkedWrite.current.value, write.table === table { try write.add(to: &version.positions) }
   }
 }
 

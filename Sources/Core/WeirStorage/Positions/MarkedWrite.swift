@@ -6,11 +6,24 @@ final class MarkedWrite: Sendable {
   static let current: TaskLocal<MarkedWrite> = TaskLocal<MarkedWrite>()
 
   let table: DatabaseTable
-  let mark: WriteMark
+  private let mark: WriteMark
+  private let round: WriteRound
 
-  init(table: DatabaseTable, mark: WriteMark) {
+  /// The cause with which a write ends whose change the table has got since it began.
+  static let overtaken: ErrorCause = .refused("overtaken")
+
+  init(table: DatabaseTable, mark: WriteMark, in round: WriteRound) {
     self.table = table
     self.mark = mark
+    self.round = round
+  }
+
+  /// Adds the mark to the next version. The former and the new leader of a Raft group may write one change at once.
+  func add(to positions: inout WritePositions) throws {
+    guard !round.repeats(mark, in: positions) else {
+      throw KernelError(.runtime, "another node has written these rows", cause: Self.overtaken)
+    }
+    positions.add(mark)
   }
 }
 

@@ -7,6 +7,8 @@ import WeirTables
 package protocol RoundJournal: AnyObject, Sendable {
   /// The number of the last entry that a replay would need.
   var lastEntry: Int { get }
+  /// Whether another node has taken over the pipeline. Its writes then have no effect.
+  var isFenced: Bool { get }
   /// Identifies the step of the pipeline that the calling task runs.
   var stepKey: UInt64 { get }
   func add(note: [UInt8], as key: UInt64, to round: Int)
@@ -147,6 +149,7 @@ package final class WriteRound: @unchecked Sendable {
 
   /// Whether a table has a change from an earlier run. No position keeps a new round out.
   package func repeats(_ mark: WriteMark, in positions: WritePositions) -> Bool {
+    if journal?.isFenced == true { return true }
     guard let position = positions[mark.writer] else { return isMuted }
     journal?.check(position)
     return history != .none && position.covers(mark)

@@ -22,6 +22,8 @@ enum GroupCommand {
   case checkpoint(CheckpointCommand)
   /// Gives an engine its number and its owner. With a definition, it creates a table that has an owner.
   case create(PartCreation, ReplicaDefinition?)
+  /// Encoded changes of `GroupFiles`.
+  case files([UInt8])
   /// Of MVCC tables.
   case versions(VersionCommand)
   /// A write of a request that its client may send again. It takes effect once.
@@ -31,7 +33,7 @@ enum GroupCommand {
 
   private enum Kind: UInt8 {
     case createTable = 1, dropTable, append, setFilterColumn, setTimestampColumn, subscribe, unsubscribe, setOffset
-    case versions, once, checkpoint, create, marked
+    case versions, once, checkpoint, create, marked, files
   }
 
   var name: String {
@@ -45,6 +47,7 @@ enum GroupCommand {
     case .unsubscribe: "unsubscribe"
     case .setOffset: "setOffset"
     case .checkpoint: "checkpoint"
+    case .files: "graphFiles"
     case .create(_, let table): table == nil ? "createEngine" : "createTable"
     case .versions(let command): command.name
     case .once(_, let command), .marked(_, let command): command.name
@@ -119,6 +122,9 @@ enum GroupCommand {
     case .checkpoint(let command):
       encoder.add(Kind.checkpoint.rawValue)
       command.encode(into: &encoder)
+    case .files(let changes):
+      encoder.add(Kind.files.rawValue)
+      encoder.add(changes)
     case .create(let creation, let table):
       encoder.add(Kind.create.rawValue)
       creation.encode(into: &encoder)
@@ -153,6 +159,7 @@ enum GroupCommand {
       case .setTimestampColumn: return .setTimestampColumn(table: try decoder.count(), name: try decoder.text())
       case .subscribe, .unsubscribe, .setOffset: return try Self.subscriptionCommand(bytes, at: place)
       case .checkpoint: return .checkpoint(try CheckpointCommand(from: &decoder))
+      case .files: return .files(Array(try decoder.rest()))
       case .create:
         let creation: PartCreation = try PartCreation(from: &decoder)
         return .create(creation, decoder.isAtEnd ? nil : try ReplicaDefinition(from: &decoder))

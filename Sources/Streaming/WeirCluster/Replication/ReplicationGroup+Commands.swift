@@ -120,7 +120,7 @@ extension ReplicationGroup {
       .flatMap { servers[$0].node.leader }
   }
 
-  private func reaches(_ from: NodeID?, _ to: NodeID) -> Bool {
+  func reaches(_ from: NodeID?, _ to: NodeID) -> Bool {
     from.map { network.reaches($0, to) && network.reaches(to, $0) } ?? true
   }
 
@@ -182,9 +182,12 @@ final class TableReplicator: RowReplicator {
   let table: Int
   /// The types of the table's columns.
   private let types: [ElementType]
+  /// Whether it is a table of stream graphs, which takes rows on every member.
+  private let isOfGraphs: Bool
 
-  init(_ group: ReplicationGroup, _ node: NodeID, table: Int, types: [ElementType]) {
-    self.types = types
+  init(_ group: ReplicationGroup, _ node: NodeID, table: Int, _ definition: ReplicaDefinition) {
+    types = definition.shape.columns.map(\.type)
+    isOfGraphs = GraphHooks.isTableName(definition.name)
     (self.group, self.node, self.table) = (group, node, table)
   }
 
@@ -193,7 +196,8 @@ final class TableReplicator: RowReplicator {
     guard let command = try GroupCommand.append(table: table, columns).marked(for: table, at: self, adding: columns)
     else { return 0 }
     let result: CommandResult =
-      try PipelineOwner.ofTask.map { try group.forward(command, of: $0, from: node) } ?? group.commit(command, on: node)
+      try PipelineOwner.ofTask.map { try group.forward(command, of: $0, from: node) }
+      ?? (isOfGraphs ? group.forward(command, from: node) : group.commit(command, on: node))
     guard case .appended(_, let count) = result else { return 0 }
     return count
   }

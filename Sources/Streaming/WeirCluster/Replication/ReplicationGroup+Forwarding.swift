@@ -6,7 +6,7 @@ import WeirStorage
 import WeirStreams
 import WeirTables
 
-// The writes of stream graphs. A graph stays on its node, so its writes go to whichever node leads.
+// The writes of stream graphs, and those to their tables, which go to whichever node leads.
 extension ReplicationGroup {
   /// The time for which a write waits for a leader if its rows would be lost otherwise.
   private static let forwardingNanosecondsMax: Int64 = 300_000_000_000
@@ -15,6 +15,12 @@ extension ReplicationGroup {
   /// Lets the leader commit a write. It is repeated while its outcome is unknown, and takes effect once.
   /// - Throws: what the command was refused for; `.writeConflict` if no leader has confirmed it.
   func forward(_ command: GroupCommand, of graph: PipelineOwner, from node: NodeID) throws -> CommandResult {
+    // A replay needs no entry for the results that the replica has.
+    if case .marked(let mark, _) = command,
+      loop.perform({ machine(of: node).positions[mark.writer]?.covers(mark) == true })
+    {
+      return .appended(firstOffset: 0, rowCount: command.rowCount ?? 0)
+    }
     let site: Site? = nodes[node].life?.site
     let (writer, write): (Int, WriteID) = loop.perform { beginWrite(from: node) }
     defer { loop.perform { _ = forwardingClients.remove(writer) } }
@@ -34,19 +40,46 @@ extension ReplicationGroup {
       guard let leader = try findLeader(for: isRunning ? node : nil, atMost: settings.heartbeatInterval) else {
         continue
       }
-      let answer: Answer?
-      do { answer = try ask(leader, atMost: patience) { .propose(content, ticket: $0) } } catch let error as KernelError
-        where error.kind == .io
-      {
-        // The leader has stopped since it was found.
-        answer = nil
-      }
-      if case .applied(let outcome)? = answer { return try result(of: outcome) }
+      if case .applied(let outcome)? = try propose(content, to: leader) { return try result(of: outcome) }
       clock.sleep(nanoseconds: Self.forwardingPause)
     }
     throw KernelError(
       .value, "no leader of raft group \(id) has confirmed the write",
       hint: "most members must be running: see `getRaftStatus(\(id))`", cause: .writeConflict)
+  }
+
+  /// Lets the leader commit the write of a script or a client, likewise.
+  /// - Throws: as `commit`.
+  func forward(_ command: GroupCommand, from node: NodeID) throws -> CommandResult {
+    guard loop.perform({ membership.members.contains(node) }) else { throw notMember(nodes[node].alias) }
+    let (writer, own): (Int, WriteID) = loop.perform { beginWrite(from: node) }
+    defer { loop.perform { _ = forwardingClients.remove(writer) } }
+    // A client may send its request to another node too.
+    var write: WriteID = ClusterRequest.current?.nextWrite() ?? own
+    let end: Deadline = Deadline(after: patience)
+    var isInDoubt: Bool = false
+    while !end.isOver, let leader = try findLeader(for: node, atMost: settings.electionTimeout * 3) {
+      let bytes: [UInt8] = try GroupCommand.once(write, command).encoded()
+      switch try propose(.command(session: 0, sequence: 0, bytes), to: leader) {
+      case .applied(let outcome): return try result(of: outcome)
+      case .refused, .lost: break
+      case .read, .unknown, nil:
+        isInDoubt = true
+        write = WriteID(client: write.client, sequence: -abs(write.sequence), ordinal: write.ordinal)
+      }
+      nodes[node].host.clock.sleep(nanoseconds: Self.forwardingPause)
+    }
+    throw isInDoubt ? timeOut() : missingLeader(for: node)
+  }
+
+  /// Waits for the outcome of an entry that may be repeated, for as long as an election takes.
+  private func propose(_ content: LogEntry.Content, to leader: NodeID) throws -> Answer? {
+    do {
+      return try ask(leader, atMost: settings.electionTimeout * 2) { .propose(content, ticket: $0) }
+    } catch let error as KernelError where error.kind == .io {
+      // The leader has stopped since it was found.
+      return .lost
+    }
   }
 
   private var hasRunningMajority: Bool {

@@ -64,6 +64,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// What the subscriptions of the group do, by name. The log has their names: functions are not written down.
   var subscriptions: [String: GroupSubscription] = [:]
   var engines = GroupEngines()
+  private(set) lazy var graphs = GroupGraphs(of: self)
   /// The clients of `AppliedWrites` whose writes for stream graphs are under way.
   var forwardingClients: Set<Int> = []
   /// The nodes whose subscriptions run because they lead.
@@ -286,6 +287,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     for waiting in servers[id].waiting { answer(waiting.call, .unknown) }
     postponed[id] = []
     leading.remove(id)
+    graphs.endTenure(of: id)
     failing.remove(id)
     withdrawPublications { $0.node == id }
     var group = self
@@ -436,6 +438,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
       digestBase += Self.checkedEntriesMax / 2
     }
     answerCalls(on: id, index, entry.term, outcome)
+    graphs.didApply(index, on: id)
     for listener in listeners[id] { loop.add(at: time, listener.action) }
     listeners[id] = []
   }
@@ -499,6 +502,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     if !leads { withdrawPublications { $0.node == id } }
     if isServed { loop.announce() }
     didChangeRole(of: id)
+    graphs.didChangeRole(of: id)
   }
 
   // MARK: Answers

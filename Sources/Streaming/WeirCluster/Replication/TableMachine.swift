@@ -29,6 +29,7 @@ struct TableMachine: StateMachine {
   private(set) var versions: VersionMachine
   private(set) var checkpoints = GroupCheckpoints()
   private(set) var parts = GroupParts()
+  private(set) var graphFiles = GroupFiles()
   private var writes = AppliedWrites()
   private(set) var positions = WritePositions()
 
@@ -134,6 +135,12 @@ struct TableMachine: StateMachine {
       }
       for (name, offset) in command.offsets { _ = try apply(.setOffset(name, offset), at: index) }
       return .done
+    case .files(let changes):
+      try changes.withUnsafeBytes { bytes in
+        var decoder = ByteDecoder(bytes, at: FilePlace("entry \(index)"))
+        try graphFiles.apply(from: &decoder)
+      }
+      return .done
     case .setFilterColumn(let id, let name): return try change(id) { $0.definition.filterColumn = name }
     case .setTimestampColumn(let id, let name):
       let site = site
@@ -187,7 +194,7 @@ struct TableMachine: StateMachine {
     if !definition.timestampColumn.isEmpty {
       try Self.stamp(table, definition.timestampColumn, at: site)
     }
-    table.beReplicated(by: TableReplicator(group, node, table: id, types: definition.shape.columns.map(\.type)))
+    table.beReplicated(by: TableReplicator(group, node, table: id, definition))
     if let site { try share(table, as: definition.name, at: site) }
     members.append(Member(id: id, definition: definition, table: table, files: openFiles(definition, id, from: offset)))
   }
@@ -242,11 +249,12 @@ struct TableMachine: StateMachine {
       for column in rows.columns { try encoder.add(column) }
     }
     try versions.encode(into: &encoder)
-    if !writes.isEmpty || checkpoints.term > 0 || !parts.all.isEmpty || !positions.isEmpty {
+    if !writes.isEmpty || checkpoints.term > 0 || !parts.all.isEmpty || !positions.isEmpty || !graphFiles.isEmpty {
       writes.encode(into: &encoder)
     }
     for creation in parts.all { creation.encode(into: &encoder) }
     if !positions.isEmpty { positions.encode(into: &encoder) }
+    if !graphFiles.isEmpty { graphFiles.encode(into: &encoder) }
     if checkpoints.term > 0 { checkpoints.encode(into: &encoder) }
   }
 
@@ -271,6 +279,8 @@ struct TableMachine: StateMachine {
     parts = GroupParts()
     while !decoder.isAtEnd, try PartCreation.isNext(in: decoder) { try parts.add(try PartCreation(from: &decoder)) }
     positions = try WritePositions.isNext(in: decoder) ? try WritePositions(from: &decoder) : WritePositions()
+    graphFiles = GroupFiles()
+    if try GroupFiles.isNext(in: decoder) { try graphFiles.apply(from: &decoder) }
     while !decoder.isAtEnd { try checkpoints.apply(try CheckpointCommand(from: &decoder), subscriptions: []) }
     // The tables come last, because they are shared for their owners.
     for table in tables { try add(table.definition, id: table.id, rows: table.rows, from: table.offset) }
@@ -308,6 +318,7 @@ struct TableMachine: StateMachine {
     guard subscriptions.elementsEqual(other.subscriptions, by: { $0 == $1 }) else { return "subscriptions" }
     guard parts == other.parts else { return "creations" }
     guard positions == other.positions else { return "positions" }
+    guard graphFiles == other.graphFiles else { return "files of graphs" }
     var own: ByteEncoder = ByteEncoder()
     var others: ByteEncoder = ByteEncoder()
     checkpoints.encode(into: &own)

@@ -26,6 +26,13 @@ extension ReplicationGroup {
     try readBarrier(on: node, .readIndex, atMost: settings.electionTimeout * 2)
   }
 
+  /// The error for a node that reaches no leader. A client learns from it where to go.
+  /// - Parameter node: nil for the client or the controller of the cluster.
+  func missingLeader(for node: NodeID?) -> KernelError {
+    guard let node, ClusterRequest.current?.node == node else { return notLeader(nil) }
+    return redirection(from: node, to: loop.perform { activeLeader })
+  }
+
   private func redirection(from node: NodeID, to leader: NodeID?) -> KernelError {
     guard let request = ClusterRequest.current, request.node == node else { return notLeader(leader) }
     let text = "<NotLeader>\(nodes[leader ?? node].address)"

@@ -28,7 +28,18 @@ final class ClusterTimeline {
     let hasCuts: Bool
   }
 
+  /// The time in which a node has run a stream graph of a group.
+  struct GraphSpan {
+    let name: String
+    let group: Int
+    let node: NodeID
+    let start: Int64
+    /// Nil while it runs.
+    var end: Int64?
+  }
+
   private(set) var lanes: [Lane] = []
+  private(set) var graphs: [GraphSpan] = []
   private(set) var network: [NetworkChange] = []
   /// The times at which commands were committed.
   private(set) var commits: [Int64] = []
@@ -46,6 +57,17 @@ final class ClusterTimeline {
 
   func noteNetwork(_ text: String, hasCuts: Bool, at time: Int64) {
     Self.add(NetworkChange(time: time, text: text, hasCuts: hasCuts), to: &network, most: Self.changesMax)
+  }
+
+  func beginGraph(_ name: String, of group: Int, on node: NodeID, at time: Int64) {
+    Self.add(GraphSpan(name: name, group: group, node: node, start: time), to: &graphs, most: Self.changesMax)
+  }
+
+  /// - Parameter name: nil for all graphs of the group.
+  func endGraphs(of group: Int, named name: String?, at time: Int64) {
+    for (index, span) in graphs.enumerated() where span.group == group && span.name == name ?? span.name {
+      graphs[index].end = span.end ?? time
+    }
   }
 
   func noteCommit(at time: Int64) { Self.add(time, to: &commits, most: Self.commitsMax) }

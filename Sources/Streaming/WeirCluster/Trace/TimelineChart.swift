@@ -1,7 +1,7 @@
 import WeirRaft
 
 /// Draws a `ClusterTimeline` as SVG: a lane for each node, leaders in the colour of their term, crashes and pauses as
-/// gaps, cut links and commits below.
+/// gaps, and below them the nodes of stream graphs, cut links and commits.
 struct TimelineChart {
   let timeline: ClusterTimeline
   let nodeNames: [String]
@@ -38,7 +38,8 @@ struct TimelineChart {
   var svg: String {
     let lanes = timeline.lanes.sorted { ($0.node, $0.group) < ($1.node, $1.group) }
     let hasGroups = Set(lanes.map(\.group)).count > 1
-    let height = Self.top + Self.laneHeight * Double(lanes.count + 2) + 30
+    let graphs = Set(timeline.graphs.map(\.name)).sorted()
+    let height = Self.top + Self.laneHeight * Double(lanes.count + graphs.count + 2) + 30
     var svg =
       "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 \(Self.number(Self.width)) \(Self.number(height))\" "
       + "font-family=\"sans-serif\" font-size=\"12\" fill=\"#333\">\n"
@@ -51,7 +52,10 @@ struct TimelineChart {
       let name = nodeNames[lane.node] + (hasGroups ? " / \(lane.group)" : "")
       svg += text(name, Self.left - 8, y + 17, " text-anchor=\"end\"") + bars(of: lane, y)
     }
-    let y = Self.top + Self.laneHeight * Double(lanes.count)
+    for (place, name) in graphs.enumerated() {
+      svg += lane(ofGraph: name, Self.top + Self.laneHeight * Double(lanes.count + place))
+    }
+    let y = Self.top + Self.laneHeight * Double(lanes.count + graphs.count)
     svg += text("network", Self.left - 8, y + 17, " text-anchor=\"end\"") + networkBars(y)
     svg += text("commits", Self.left - 8, y + Self.laneHeight + 17, " text-anchor=\"end\"")
     return svg + commitBars(y + Self.laneHeight) + axis(y + Self.laneHeight * 2) + "</svg>\n"
@@ -76,6 +80,19 @@ struct TimelineChart {
       }
     }
     return bars
+  }
+
+  /// The name of a graph has only letters, digits, `_` and dots.
+  private func lane(ofGraph name: String, _ y: Double) -> String {
+    let label = "graph " + (name.split(separator: ".").last?.prefix(8) ?? "")
+    var lane = text(label, Self.left - 8, y + 17, " text-anchor=\"end\"")
+    for span in timeline.graphs where span.name == name {
+      let (node, stop) = (nodeNames[span.node], span.end ?? end)
+      let title = "\(name) runs on \(node), \(SimulatedTime(span.start)) to \(SimulatedTime(stop))"
+      lane += bar(span.start, stop, y, "#55606b", title)
+      if x(stop) - x(span.start) > 50 { lane += text(node, x(span.start) + 5, y + 17, " fill=\"#fff\"") }
+    }
+    return lane
   }
 
   private func networkBars(_ y: Double) -> String {

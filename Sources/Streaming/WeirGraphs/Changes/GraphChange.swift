@@ -5,7 +5,7 @@ import WeirTables
 /// The plan by which a new definition replaces a stopped graph: which states stay, start empty or would be lost, and at
 /// which offsets the subscriptions go on. Making it changes nothing.
 ///
-///     let change = try GraphChange(from: record, savedIn: directory, to: definition, plan, in: session)
+///     let change = try GraphChange(from: record, savedIn: directory, of: folder, to: definition, plan, in: session)
 ///     try change.resume()
 ///     try change.check(allowsLoss: false, origin)
 ///     try change.writeStates(in: nextDirectory, adding: nil)
@@ -28,6 +28,7 @@ final class GraphChange {
   private let plan: GraphPlan
   private let old: GraphLayout
   private let new: GraphLayout
+  private let disk: GroupDisk?
   private let session: SessionContext
   private let states: GraphStates
   private let matching: StepMatching
@@ -47,12 +48,13 @@ final class GraphChange {
   ///   - directory: the place of the former graph's checkpoint; nil for none.
   ///   - definition: that of the plan, with its arguments stored.
   init(
-    from former: GraphRecord, savedIn directory: String?, to definition: GraphDefinition, _ plan: GraphPlan,
-    in session: SessionContext
+    from former: GraphRecord, savedIn directory: String?, of folder: GraphFolder, to definition: GraphDefinition,
+    _ plan: GraphPlan, in session: SessionContext
   ) throws {
     let old: GraphLayout = try GraphLayout(former.definition, in: session)
     let new: GraphLayout = try GraphLayout(definition, in: session)
-    let states: GraphStates = try GraphStates(of: old, in: directory, for: session)
+    let states: GraphStates = try GraphStates(of: old, in: directory, on: folder.disk, for: session)
+    disk = folder.group
     self.plan = plan
     self.old = old
     self.new = new
@@ -203,7 +205,7 @@ final class GraphChange {
     for (index, route) in old.routes.enumerated() where isSaved || route.sourceOffset == -2 {
       guard let place = formerSubscriptions.firstIndex(where: { $0.isOf(route) }) else { continue }
       let next: Int =
-        try formerSubscriptions[place].storedOffset(in: session).map { $0 + 1 }
+        try formerSubscriptions[place].storedOffset(on: disk, in: session).map { $0 + 1 }
         ?? formerSubscriptions[place].firstOffset
       formerSubscriptions[place].firstOffset = next
       formerOffsets[index] = next
@@ -444,8 +446,7 @@ extension GraphSubscription {
   func isOf(_ route: GraphLayout.Route) -> Bool { table == route.table.name && action == route.action }
 
   /// The offset of the last row that it has handled; nil if none is stored.
-  func storedOffset(in session: SessionContext) throws -> Int? {
-    let offset: Int64 = try session.apply("getTopicProcessedOffset", [.text(topic(at: session.site))]).cell.asInt64()
-    return offset < 0 ? nil : Int(offset)
+  func storedOffset(on disk: GroupDisk?, in session: SessionContext) throws -> Int? {
+    try StreamHub.of(session).storedOffset(of: topic(at: session.site), on: disk).flatMap { $0 < 0 ? nil : $0 }
   }
 }

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirStreams
 import WeirTables
@@ -11,14 +12,15 @@ final class GraphStates {
   private var variableNames: [String] = []
 
   /// - Parameter directory: nil for a graph without checkpoints.
-  init(of layout: GraphLayout, in directory: String?, for session: SessionContext) throws {
+  init(of layout: GraphLayout, in directory: String?, on disk: any Disk, for session: SessionContext) throws {
     self.layout = layout
     guard let directory else { return }
-    variables = try StoredState(of: GraphWiring.anchorName(of: layout.definition), in: directory, for: session)
+    let anchor: String = GraphWiring.anchorName(of: layout.definition)
+    variables = try StoredState(of: anchor, in: directory, on: disk, for: session)
     variableNames = try variables?.columns.first?.literals() ?? []
     for index in layout.steps.indices where layout.steps[index].method.isBuiltinEngine {
       let copies: [StoredState?] = try layout.engineNames(of: index).map {
-        try StoredState(of: $0, in: directory, for: session)
+        try StoredState(of: $0, in: directory, on: disk, for: session)
       }
       if copies.contains(where: { $0?.columns.isEmpty == false }) { engines[index] = copies }
     }

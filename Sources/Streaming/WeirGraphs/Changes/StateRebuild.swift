@@ -7,16 +7,18 @@ import WeirTables
 /// Computes the states of an edited graph from the retained rows. A spare copy of the graph reads them up to the
 /// offsets of the former graph, writes nothing, calls no sink, and leaves out the failed rows that are still owed.
 ///
-///     let states = try StateRebuild(of: plan, in: session).run(upTo: ends, beside: letters, in: directory, origin)
+///     let states = try StateRebuild(of: plan, in: folder, session).run(upTo: ends, beside: letters, …)
 final class StateRebuild {
   private let plan: GraphPlan
+  private let folder: GraphFolder
   private let session: SessionContext
   private let spare: GraphRun = GraphRun()
 
   /// The last error of a step; nil for none.
   private(set) var stepError: String?
 
-  init(of plan: GraphPlan, in session: SessionContext) {
+  init(of plan: GraphPlan, in folder: GraphFolder, _ session: SessionContext) {
+    self.folder = folder
     self.plan = plan
     self.session = session
   }
@@ -27,7 +29,7 @@ final class StateRebuild {
   func run(
     upTo ends: [Int: Int], beside letters: DeadLetters?, savingIn directory: String, _ origin: WarningOrigin
   ) throws -> GraphStates {
-    let owner: PipelineOwner = PipelineOwner(of: session)
+    let owner: PipelineOwner = PipelineOwner(of: session, on: folder.group)
     spare.owner = owner
     owner.rounds.isMuted = true
     owner.rounds.isEnding.store(true, ordering: .relaxed)
@@ -43,7 +45,7 @@ final class StateRebuild {
     let cleaner: SessionContext = SessionFactory(inheriting: session).makeSession(at: session.site)
     try cleaner.enterAsOwner { try spare.end(in: cleaner) }
     try outcome.get()
-    return try GraphStates(of: try plan.layout(), in: directory, for: session)
+    return try GraphStates(of: try plan.layout(), in: directory, on: folder.disk, for: session)
   }
 
   private func compute(
@@ -55,7 +57,9 @@ final class StateRebuild {
     try spare.startMergers(of: plan.definition.name, in: session)
     try wiring.subscribe(upTo: ends)
     owner.rounds.open(of: owner, in: hub)
-    for subscription in spare.subscriptions { try hub.flush(topic: subscription.topic(at: session.site)) }
+    for (subscription, route) in zip(spare.subscriptions, ends.keys.sorted()) {
+      try hub.flush(topic: subscription.topic(at: session.site), before: ends[route] ?? 0)
+    }
     for merger in spare.mergers.reversed() { merger.drain() }
     spare.hub = hub
     stepError = spare.stepError

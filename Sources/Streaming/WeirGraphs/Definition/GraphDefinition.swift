@@ -81,6 +81,18 @@ struct GraphDefinition {
     }
   }
 
+  /// Removes the captured variables that only have the names of columns, because they may be large.
+  mutating func dropVariables(unusedIn plan: GraphPlan) throws {
+    var needed: Set<String> = []
+    for step in plan.definition.steps {
+      let inputs: [TableSnapshot] = step.inputs.compactMap { plan.shapes[$0] }
+      for argument in step.arguments {
+        needed.formUnion(try argument.names().filter { name in inputs.allSatisfy { $0.columnIndex(name) == nil } })
+      }
+    }
+    variables.removeAll { $0.stored.isEmpty && !needed.contains($0.name) }
+  }
+
   /// Writes the default of `alignToClock` into the steps, so that a stored graph keeps its alignment. A step that
   /// replaces one of the same length keeps the alignment of that one.
   mutating func alignWindows(like former: GraphDefinition?, in session: SessionContext) throws {

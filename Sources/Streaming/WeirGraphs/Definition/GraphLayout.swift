@@ -44,6 +44,8 @@ final class GraphLayout {
   static let function: String = "function"
 
   var steps: [GraphStep] { definition.steps }
+  /// DolphinDB promises that such an offset holds at each start, so the graph has no checkpoints by default.
+  var hasGivenOffset: Bool { routes.contains { $0.settings.given["subscription.sourceOffset"] != nil } }
 
   init(_ definition: GraphDefinition, in session: SessionContext) throws {
     self.definition = definition

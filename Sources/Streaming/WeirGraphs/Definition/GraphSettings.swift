@@ -29,6 +29,9 @@ struct GraphSettings {
   static let lossKey: Key = Key(name: "allowNonRestoredState", usual: 0, range: 0...1)
   static let gapKey: Key = Key(name: "allowSourceGap", usual: 0, range: 0...1)
 
+  /// The Raft group whose leader the graph has to follow; 0 keeps it on its node.
+  static let groupKey: Key = Key(name: "raftGroup", usual: 0, range: 0...Int.max)
+
   static let subscriptionKeys: [Key] = [
     Key(name: "subscription.batchSize", usual: 0, range: 0...Int(Int32.max)),
     Key(name: "subscription.throttle", usual: 1, range: 0...100_000_000),
@@ -46,6 +49,11 @@ struct GraphSettings {
   var hasCheckpoints: Bool { self["enable"] != 0 }
   /// The milliseconds from one checkpoint to the next; nil without checkpoints.
   var checkpointPause: Int? { hasCheckpoints ? max(self["interval"], self["minIntervalBetweenCkpt"]) : nil }
+
+  /// Whether it has the values that other settings give for checkpoints.
+  func hasCheckpointKeys(of other: GraphSettings) -> Bool {
+    Self.checkpointKeys.allSatisfy { other.given[$0.name] == nil || other[$0.name] == self[$0.name] }
+  }
 
   /// Adds the entries of a dictionary.
   /// - Throws: `.value` for an unknown key, or a value outside of its range.

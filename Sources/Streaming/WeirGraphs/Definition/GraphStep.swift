@@ -8,7 +8,7 @@ struct GraphArgument {
   let name: String
   let parcel: Parcel
   /// The value in its author's session, until `store` has been called.
-  private var original: EmbeddedValue?
+  private(set) var original: EmbeddedValue?
   /// Empty before `store`, and for a value that ends with the process.
   private(set) var stored: [UInt8] = []
 
@@ -32,6 +32,10 @@ struct GraphArgument {
   mutating func store(in session: SessionContext) throws {
     guard let value = original.take() else { return }
     stored = try JobValue.encode(value.cell, in: session)
+  }
+
+  func isCopy(of other: GraphArgument) -> Bool {
+    name == other.name && !stored.isEmpty && JobValue.isSame(stored, as: other.stored)
   }
 
   func value(in session: SessionContext) throws -> EmbeddedValue {
@@ -130,9 +134,7 @@ struct GraphStep {
   /// Whether both steps have the same method, and have stored the same arguments.
   func isCopy(of other: GraphStep) -> Bool {
     guard method === other.method else { return false }
-    return arguments.elementsEqual(other.arguments) {
-      $0.name == $1.name && !$0.stored.isEmpty && JobValue.isSame($0.stored, as: $1.stored)
-    }
+    return arguments.elementsEqual(other.arguments) { $0.isCopy(of: $1) }
   }
 
   /// Runs `body`, and names this step in its error.

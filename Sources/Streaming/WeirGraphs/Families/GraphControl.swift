@@ -17,16 +17,10 @@ extension GraphCatalog {
       }
     },
     Builtin("startStreamGraph(name)") { call in
-      try change(call) { [origin = WarningOrigin(call)] board, entry, session in
-        guard entry.run == nil, !entry.isDestroyed else { throw entry.isNot("stopped") }
-        try board.start(entry, for: session, origin)
-      }
+      try start(call) { $0.run != nil || $0.isDestroyed ? "stopped" : nil }
     },
     Builtin("resubmitStreamGraph(name)") { call in
-      try change(call) { [origin = WarningOrigin(call)] board, entry, session in
-        guard entry.run == nil else { throw entry.isNot("failed or destroyed") }
-        try board.start(entry, for: session, origin)
-      }
+      try start(call) { $0.run != nil ? "failed or destroyed" : nil }
     },
     Builtin("dropStreamGraph(name, [includeTables|includesTables=false])") { call in
       try drop(try call.fullName(0, .graph), call)
@@ -50,10 +44,15 @@ extension GraphCatalog {
     Builtin("resendOrcaFailedRows(name, [entries])") { call in
       let selection: TableSnapshot? = call.count > 1 ? try call.table(1).snapshotForQuery() : nil
       var counts: DictionaryObject?
-      _ = try change(call) { [span = call.span] _, entry, session in
+      var hasBegun: Bool = false
+      _ = try change(call) { [span = call.span, caller = call.session] _, entry, session in
+        // An edited row has no entry that could tell whether the former leader has taken it.
+        guard !exchange(&hasBegun, with: true) || selection == nil else {
+          throw KernelError.value("the leader of \(entry.name) has changed, and may have taken some of the rows")
+        }
         let resending: Resending = try Resending(try entry.running(), of: entry.name, in: session)
         guard let selection else { return counts = try resending.sendOwedRows() }
-        try resending.send(selection) { try session.warn($0, at: span, $1, hint: $2) }
+        try resending.send(selection) { try caller.warn($0, at: span, $1, hint: $2) }
       }
       guard let counts else { return .missing }
       return .dictionary(counts)
@@ -62,7 +61,12 @@ extension GraphCatalog {
       try change(call) { [values = EmbeddedValue(call[1].copy())] board, known, session in
         var entry: GraphEntry = known
         try entry.record.settings.read(values.cell, keys: GraphSettings.checkpointKeys)
-        try board.save(entry, at: session.site)
+        guard entry.group == nil || entry.record.settings.hasCheckpoints else {
+          throw KernelError(
+            .value, "\(entry.name) needs checkpoints to follow its raft group",
+            hint: "stop it, and submit it with `{\"enable\": false}`")
+        }
+        try board.save(entry)
         guard let run = entry.run else { return }
         guard let pause = entry.record.settings.checkpointPause else { return run.checkpointTimer?.pause() ?? () }
         run.isIntervalGiven.store(entry.record.settings.given["interval"] != nil, ordering: .relaxed)
@@ -93,22 +97,30 @@ extension GraphCatalog {
     ]
 
   static let engines: [Builtin] = [
-    Builtin("useOrcaStreamEngine(name, func, args...)") { call in try use(try call.graphEngines().values, call) },
+    Builtin("useOrcaStreamEngine(name, func, args...)") { call in
+      try call.atEngine { try use(try $0.graphEngines().values, $0) }
+    },
     Builtin("warmupOrcaStreamEngine(name, data)") { call in
-      let engines: [EmbeddedValue] = try call.graphEngines().values
-      guard engines.count == 1 else {
-        throw KernelError.unsupported("an engine after `parallelize` cannot be warmed up")
+      try call.atEngine { call in
+        let engines: [EmbeddedValue] = try call.graphEngines().values
+        guard engines.count == 1 else {
+          throw KernelError.unsupported("an engine after `parallelize` cannot be warmed up")
+        }
+        try call.session.apply("warmupStreamEngine", [engines[0], EmbeddedValue(call[1].copy())])
+        return .missing
       }
-      try call.session.apply("warmupStreamEngine", [engines[0], EmbeddedValue(call[1].copy())])
-      return .missing
     },
     Builtin("stopTimerEngine(engine)") { call in
-      try call.timer().pause()
-      return .missing
+      try call.atEngine { call in
+        try call.timer().pause()
+        return .missing
+      }
     },
     Builtin("resumeTimerEngine(engine)") { call in
-      try call.timer().resume()
-      return .missing
+      try call.atEngine { call in
+        try call.timer().resume()
+        return .missing
+      }
     },
     Builtin("orcaObj(name)") { call in
       guard let variables = GraphVariables.current.value else {
@@ -119,20 +131,31 @@ extension GraphCatalog {
       return try variables.value(name).cell.copy()
     },
     Builtin("getUdfEngineVariable(engine, name)") { call in
-      let name: String = try call.string(1)
-      let found: GraphEngines = try call.graphEngines()
-      let variables: GraphVariables = found.run.variables
-      let own: String = ScriptStep.key(of: name, in: found.names.first ?? "")
-      return try variables.copy(of: variables.has(own) ? own : name, in: call.session)
+      try call.atEngine { call in
+        let name: String = try call.string(1)
+        let found: GraphEngines = try call.graphEngines()
+        let variables: GraphVariables = found.run.variables
+        let own: String = ScriptStep.key(of: name, in: found.names.first ?? "")
+        return try variables.copy(of: variables.has(own) ? own : name, in: call.session)
+      }
     },
   ]
 
   static func drop(_ name: String, _ call: borrowing Call) throws -> Cell {
-    let session: SessionContext = call.session
     let withTables: Bool = try call.bool(1, default: false)
-    let board: GraphBoard = try GraphBoard.of(session)
-    try board.changing([name], in: session) { try board.drop(name, withTables: withTables, in: session) }
+    try GraphBoard.changing(name, in: call.session) { try $0.drop(name, withTables: withTables, in: $1) }
     return .missing
+  }
+
+  /// - Parameter lacks: returns the status that the graph needs, unless it has it.
+  private static func start(_ call: borrowing Call, _ lacks: (GraphEntry) -> String?) throws -> Cell {
+    var hasBegun: Bool = false
+    return try change(call) { [origin = WarningOrigin(call)] board, entry, session in
+      // The next leader has started a graph whose start the former one has committed.
+      if exchange(&hasBegun, with: true), entry.run != nil { return }
+      if let wanted = lacks(entry) { throw entry.isNot(wanted) }
+      try board.start(entry, for: session, origin)
+    }
   }
 
   /// Changes the graph that the first argument names.
@@ -140,10 +163,8 @@ extension GraphCatalog {
   private static func change(
     _ call: borrowing Call, _ body: (GraphBoard, GraphEntry, SessionContext) throws -> Void
   ) throws -> Cell {
-    let session: SessionContext = call.session
     let name: String = try call.fullName(0, .graph)
-    let board: GraphBoard = try GraphBoard.of(session)
-    try board.changing([name], in: session) { try body(board, try board.entry(name, for: session), session) }
+    try GraphBoard.changing(name, in: call.session) { try body($0, try $0.entry(name, for: $1), $1) }
     return .missing
   }
 
@@ -152,7 +173,7 @@ extension GraphCatalog {
       let session: SessionContext = call.session
       let step: GraphStep = try GraphMethods.step(method, call, from: 0)
       let shape: TableSnapshot = try GraphTables.declaredShape(try step.values(in: session), in: session)
-      _ = try GraphTables.of(session).provide(step, shape, in: session)
+      _ = try GraphTables.of(session).provide(step, shape, in: GraphFolder(of: session.site), session)
       return try call.graphTable().cell.copy()
     }
   }
@@ -187,10 +208,25 @@ extension GraphEntry {
 
 extension Call {
   /// The graph that the first argument names.
-  func entry() throws -> GraphEntry { try GraphBoard.of(session).entry(try fullName(0, .graph), for: session) }
+  func entry() throws -> GraphEntry { try GraphBoard.of(session).visibleEntry(try fullName(0, .graph), for: session) }
 
   fileprivate func graphTable() throws -> EmbeddedValue {
     try GraphTables.of(session).table(try fullName(0, .table), in: session)
+  }
+
+  /// Runs `body`, or else the whole call on the node whose graph has the engine that the first argument names.
+  @inline(never)
+  fileprivate func atEngine(_ body: (borrowing Call) throws -> Cell) throws -> Cell {
+    guard self[0].stringValue != nil else { return try body(self) }
+    let engine: String = try fullName(0, .engine)
+    let entry: GraphEntry? = try GraphBoard.of(session).visible(at: session.site).first {
+      !$0.isDestroyed && $0.record.definition.engineNames.contains(engine)
+    }
+    guard let entry, entry.node != session.site.alias else { return try body(self) }
+    _ = try session.controlled(entry).running()
+    var arguments: [EmbeddedValue] = [.text(name), .text(engine)]
+    for index in 1..<max(1, count) { arguments.append(EmbeddedValue(self[index].copy())) }
+    return try session.apply(try Connection(to: entry.node, from: session), arguments).cell.copy()
   }
 
   /// The engine that the first argument is, or all copies of the one that it names.
@@ -198,18 +234,18 @@ extension Call {
     let board: GraphBoard = try GraphBoard.of(session)
     if self[0].heapKind == .resource {
       let bits: UInt64 = self[0].bits
-      for entry in board.all {
+      for entry in board.neighbours {
         guard let engine = entry.run?.engines.first(where: { $0.value.cell.bits == bits }) else { continue }
-        let run: GraphRun = try board.entry(entry.name, for: session).running()
+        let run: GraphRun = try session.controlled(entry).running()
         return GraphEngines(run: run, names: [engine.name], values: [engine.value])
       }
       throw expected(0, "an engine of a running stream graph, or its name")
     }
     let name: String = try fullName(0, .engine)
-    for entry in board.all where !entry.isDestroyed {
+    for entry in board.neighbours where !entry.isDestroyed {
       guard let index = entry.record.definition.steps.firstIndex(where: { $0.name == name && $0.method.isEngine })
       else { continue }
-      let run: GraphRun = try board.entry(entry.name, for: session).running()
+      let run: GraphRun = try session.controlled(entry).running()
       let engines: [GraphRun.Engine] = run.engines.filter { $0.step == index }
       let timer: [EmbeddedValue]? = run.timers[index].map { [EmbeddedValue($0.copiedForAssignment())] }
       return GraphEngines(run: run, names: engines.map(\.name), values: timer ?? engines.map(\.value))

@@ -67,9 +67,12 @@ enum GraphMethods {
     Builtin("submit(self, [checkpointConfig])") { call in
       var settings: GraphSettings = GraphSettings()
       if call.has(1), !call[1].isVoid {
-        try settings.read(call[1], keys: GraphSettings.checkpointKeys + [GraphSettings.lossKey, GraphSettings.gapKey])
+        let options: [GraphSettings.Key] = [GraphSettings.lossKey, GraphSettings.gapKey, GraphSettings.groupKey]
+        try settings.read(call[1], keys: GraphSettings.checkpointKeys + options)
       }
-      try GraphBoard.of(call.session).submit(try call.graph().definition, settings, call)
+      var definition: GraphDefinition = try call.graph().definition
+      try definition.captureVariables(of: call.session)
+      try GraphBoard.of(call.session).place(definition, settings, call)
       return .missing
     },
     Builtin("dropGraph(self, [includeTables|includesTables=false])") { call in
@@ -183,11 +186,11 @@ enum GraphMethods {
 
   /// Changes a rule of the submitted graph, and stores the change in place of earlier ones for its key.
   private static func changeRule(_ method: StepMethod, _ call: borrowing Call) throws -> Cell {
-    let session: SessionContext = call.session
+    let author: SessionContext = call.session
     let name: String = try call.graph().definition.name
-    var change: GraphStep = try step(method, call, from: 1)
-    let board: GraphBoard = try GraphBoard.of(session)
-    try board.changing([name], in: session) {
+    let given: GraphStep = try step(method, call, from: 1)
+    try GraphBoard.changing(name, in: author) { board, session in
+      var change: GraphStep = given
       var entry: GraphEntry = try board.entry(name, for: session)
       let definition: GraphDefinition = entry.record.definition
       let run: GraphRun = try entry.running()
@@ -195,7 +198,7 @@ enum GraphMethods {
       guard let index, let engine = run.engines.first(where: { $0.step == index }) else {
         throw KernelError(.name, "\(name) has no rule engine \(change.name)")
       }
-      change.arguments = try change.arguments.map { try $0.closed(over: engine.value.shape(), in: session) }
+      change.arguments = try change.arguments.map { try $0.closed(over: engine.value.shape(), in: author) }
       // A replay has the rules of the record, so no round with the former rules stays in the journal.
       let (hub, clock): (StreamHub, any Clock) = (try StreamHub.of(session), session.host.clock)
       if run.owner?.rounds.journal?.isAheadOfCheckpoint == true { _ = try run.takeCheckpoint(hub, clock) }
@@ -208,7 +211,7 @@ enum GraphMethods {
       } else {
         entry.record.definition.steps.append(change)
       }
-      try board.save(entry, at: session.site)
+      try board.save(entry)
     }
     return .bool(true)
   }

@@ -6,7 +6,6 @@ import WeirTables
 extension GraphCatalog {
   static let status: [Builtin] = [
     Builtin("getStreamGraphMeta([name])") { call in
-      let site: Site = call.session.site
       let all: [String: String] = try GraphBoard.of(call.session).unreadable
       let unreadable: [String] = call.has(0) || !call.session.isAdministrator ? [] : all.keys.sorted()
       let entries: [(name: String, entry: GraphEntry?)] = try call.entries().map { ($0.name, $0) }
@@ -17,15 +16,16 @@ extension GraphCatalog {
       try columns.text("status") { $0.entry?.status ?? "failed" }
       try columns.text("semantics") { $0.entry?.semantics(in: call.session) ?? "" }
       try columns.text("checkpointConfig") { $0.entry?.record.settings.checkpointJSON ?? "" }
-      try columns.text("tasks") { $0.entry?.tasksJSON(at: site) ?? "" }
+      try columns.text("tasks") { $0.entry?.tasksJSON ?? "" }
       try columns.number("createTime", .timestamp) { $0.entry?.record.created }
       try columns.text("owner") { $0.entry?.record.owner.name ?? "" }
       try columns.text("reason") { $0.entry?.reason ?? all[$0.name] ?? "" }
       try columns.text("health") { $0.entry?.run?.health ?? "" }
+      try columns.text("node") { $0.entry?.runningNode ?? "" }
+      try columns.number("raftGroup", .int) { $0.entry.map { $0.group?.id ?? 0 } }
       return .table(try columns.table())
     },
     Builtin("getStreamGraphInfo([name])") { call in
-      let site: Site = call.session.site
       var columns: StatusColumns<GraphEntry> = StatusColumns(try call.entries())
       try columns.text("id") { $0.record.owner.id }
       try columns.text("fqn") { $0.name }
@@ -33,7 +33,7 @@ extension GraphCatalog {
       try columns.text("meta") { entry in
         GraphJSON.object([
           "id": GraphJSON.string(entry.record.owner.id), "status": GraphJSON.string(entry.status),
-          "semantics": GraphJSON.string(entry.semantics(in: call.session)), "tasks": entry.tasksJSON(at: site),
+          "semantics": GraphJSON.string(entry.semantics(in: call.session)), "tasks": entry.tasksJSON,
           "createTime": GraphJSON.string(Cell.integer(Int64(entry.record.created), .timestamp).text),
           "reason": GraphJSON.string(entry.reason),
         ])
@@ -43,8 +43,8 @@ extension GraphCatalog {
     Builtin("getOrcaStreamTableMeta([name])") { call in
       let session: SessionContext = call.session
       let board: GraphBoard = try GraphBoard.of(session)
-      let names: [String] =
-        call.has(0) ? [try call.fullName(0, .table)] : try GraphFolder(of: session.site).names(.table)
+      let names: [String] = call.has(0) ? [try call.fullName(0, .table)] : try GraphTables.names(at: session.site)
+      let graphs: [GraphEntry] = try board.visible(at: session.site)
       var rows: [(name: String, record: GraphTableRecord?)] = []
       for name in names {
         guard try session.isAdministrator || AccessGate.permits(.describe, to: session.shared.secured(name)) else {
@@ -62,7 +62,9 @@ extension GraphCatalog {
       try columns.text("id") { $0.record?.owner.id ?? "" }
       try columns.text("fqn") { $0.name }
       try columns.text("site") { _ in session.site.alias }
-      try columns.text("graphRefs") { board.users(of: $0.name).map(\.record.owner.id).joined(separator: ",") }
+      try columns.text("graphRefs") { row in
+        board.users(of: row.name, beside: graphs).map(\.record.owner.id).joined(separator: ",")
+      }
       try columns.number("raftGroupId", .int) { row in
         guard let record = row.record else { return nil }
         guard let group = try record.step.values(in: session)["raftGroup"] else { return 0 }
@@ -119,10 +121,10 @@ extension GraphCatalog {
       return .table(try columns.table())
     },
     Builtin("getOrcaCheckpointSubjobInfo([name])") { call in
-      let figures: [CheckpointFigures] = try StreamHub.of(call.session).checkpointFigures()
       var rows: [(entry: GraphEntry, generation: Int, figures: CheckpointFigures)] = []
       for entry in try call.entries() {
         guard let run = entry.run, let generation = run.checkpoints.compactMap(\.generation).last else { continue }
+        let figures: [CheckpointFigures] = run.hub?.checkpointFigures() ?? []
         rows += figures.filter { own in run.engines.contains { $0.name == own.engine } }.map { (entry, generation, $0) }
       }
       var columns: StatusColumns<(entry: GraphEntry, generation: Int, figures: CheckpointFigures)> = StatusColumns(rows)
@@ -142,13 +144,14 @@ extension GraphCatalog {
 
   /// Adds a node for each graph to those of `getStreamTopology`, with the figures of its sources and checkpoints.
   package static func topology(_ nodes: [StreamNode], in session: SessionContext) throws -> [StreamNode] {
-    let entries: [GraphEntry] = try GraphBoard.of(session).all.filter { !$0.isDestroyed }
+    let entries: [GraphEntry] = try GraphBoard.of(session).visible(at: session.site).filter { !$0.isDestroyed }
     var graphs: [StreamNode] = []
     for entry in entries where session.controls(entry) {
       var graph: StreamNode = StreamNode(.graph, entry.name, detail: entry.status)
       graph.targets = entry.record.definition.steps.filter { $0.isSubscribed && $0.inputs.isEmpty }
         .map { StreamNode.Kind.table.id($0.name) }
-      graph.error = entry.reason
+      graph.error = entry.problem
+      if session.site.network != nil { graph.node = entry.runningNode }
       graph.semantics = entry.semantics(in: session)
       graph.health = entry.run?.health ?? ""
       var rowsBySource: [String: Int] = [:]
@@ -160,7 +163,7 @@ extension GraphCatalog {
         graph.backlogRows = (graph.backlogRows ?? 0) + (node.backlogRows ?? 0)
         graph.failedRows = (graph.failedRows ?? 0) + (node.failedRows ?? 0)
       }
-      if entry.run != nil { graph.rows = rowsBySource.values.reduce(0, +) }
+      if entry.runningNode == session.site.alias { graph.rows = rowsBySource.values.reduce(0, +) }
       graph.checkpoints = nodes.first { $0.kind == .engine && $0.name == entry.run?.anchor?.name }?.checkpoints
       graphs.append(graph)
     }
@@ -209,15 +212,16 @@ extension Call {
   /// The graph that the optional first argument names, if it exists, or else all that the user controls.
   fileprivate func entries() throws -> [GraphEntry] {
     let board: GraphBoard = try GraphBoard.of(session)
-    guard has(0), !self[0].isVoid else { return board.all.filter(session.controls) }
+    let all: [GraphEntry] = try board.visible(at: session.site)
+    guard has(0), !self[0].isVoid else { return all.filter(session.controls) }
     let name: String = try fullName(0, .graph)
-    return board.all.contains { $0.name == name } || board.unreadable[name] != nil ? [try entry()] : []
+    return all.contains { $0.name == name } || board.unreadable[name] != nil ? [try entry()] : []
   }
 }
 
 extension GraphEntry {
   var status: String {
-    guard let run else { return isDestroyed ? "destroyed" : failure == nil ? "stopped" : "failed" }
+    guard let run else { return isDestroyed ? "destroyed" : failure != nil ? "failed" : isDue ? "building" : "stopped" }
     let failureCount: Int = run.failedCheckpoints.count
     guard !isDestroyed else { return "destroying" }
     return defect != nil || failureCount > record.settings["consecutiveFailures"] ? "error" : "running"
@@ -226,9 +230,22 @@ extension GraphEntry {
   /// A stop removes the parts of a run too, and that is no defect.
   private var defect: String? { record.wish == .running ? run?.defect : nil }
 
+  /// Whether it waits for the leader of its group to start it.
+  private var isDue: Bool { group != nil && run == nil && record.wish == .running }
+
+  fileprivate var runningNode: String { run == nil ? "" : node }
+
   fileprivate var reason: String {
+    guard !record.obstacle.isEmpty, !isDestroyed else { return problem }
+    return (problem.isEmpty ? "" : problem + "; ") + "it stays on \(node), because \(record.obstacle)"
+  }
+
+  fileprivate var problem: String {
     let checkpoint: String? = run?.failedCheckpoints.last?.error
     if let text = failure ?? defect { return text }
+    if let group, isDue {
+      return node.isEmpty ? "it runs on the leader of raft group \(group.id), and none is in reach" : "\(node) starts it"
+    }
     if let awaitedTable, run == nil, record.wish == .running {
       return "it starts when the raft group of \(awaitedTable) has a leader, and this node has caught up"
     }
@@ -238,16 +255,16 @@ extension GraphEntry {
   fileprivate func semantics(in session: SessionContext) -> String {
     let writers: ReplicaWriters? = (session.site.network as? any PublishingNetwork)?.replicaWriters
     let hasTwin: Bool = record.definition.replicatedOutputs.contains {
-      writers?.hasTwin(of: name, on: session.site.alias, writing: $0.name) == true
+      group == nil && writers?.hasTwin(of: name, on: session.site.alias, writing: $0.name) == true
     }
     let isSaved: Bool = record.settings.hasCheckpoints && record.isSaved
     return isSaved && !record.callsFunction && !hasTwin ? "exactly-once" : "at-least-once"
   }
 
-  /// A running graph is one task of this node.
-  fileprivate func tasksJSON(at site: Site) -> String {
+  /// A running graph is one task of its node.
+  fileprivate var tasksJSON: String {
     let task: String = GraphJSON.object([
-      "id": "0", "node": GraphJSON.string(site.alias), "status": GraphJSON.string(status),
+      "id": "0", "node": GraphJSON.string(node), "status": GraphJSON.string(status),
       "reason": GraphJSON.string(reason),
     ])
     return GraphJSON.list(run == nil ? [] : [task])

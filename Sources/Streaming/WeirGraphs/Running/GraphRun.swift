@@ -113,7 +113,7 @@ final class GraphRun: @unchecked Sendable {
     guard anchor != nil, let pause = settings.checkpointPause, let rounds = owner?.rounds else { return }
     isIntervalGiven.store(settings.given["interval"] != nil, ordering: .relaxed)
     checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [weak self] in
-      guard let self, !rounds.dropsFormerResults.load(ordering: .relaxed) else { return }
+      guard let self, rounds.mayCheckpoint else { return }
       let isGiven: Bool = self.isIntervalGiven.load(ordering: .relaxed)
       guard isGiven || rounds.journal?.isAheadOfCheckpoint == true else { return }
       // The hub and the history report a failure.

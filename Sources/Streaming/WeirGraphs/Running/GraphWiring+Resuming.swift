@@ -13,7 +13,8 @@ extension GraphWiring {
   func firstOffsets() throws -> [Int] {
     try run.subscriptions.indices.map { index in
       let own: GraphSubscription = run.subscriptions[index]
-      return try (storesOffset(index) ? own.storedOffset(in: session) : nil).map { $0 + 1 } ?? own.firstOffset
+      let stored: Int? = storesOffset(index) ? try own.storedOffset(on: run.owner?.disk, in: session) : nil
+      return stored.map { $0 + 1 } ?? own.firstOffset
     }
   }
 

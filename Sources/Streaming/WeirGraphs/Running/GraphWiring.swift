@@ -6,7 +6,7 @@ import WeirTables
 /// Creates the tables, engines and subscriptions of a plan, with the built-ins that a script would call.
 ///
 ///     let wiring = GraphWiring(plan, run, keptSteps: [], origin, in: session)
-///     try wiring.openTables(growing: [])
+///     try wiring.openTables(growing: [], in: folder)
 ///     try wiring.createEngines(savingIn: directory)
 ///     try wiring.planSubscriptions(after: [], resumes: false, isChanged: false)
 ///     try wiring.subscribe()
@@ -87,7 +87,7 @@ final class GraphWiring {
   // MARK: Tables
 
   /// - Parameter formerOutputs: the names of the tables that may gain columns.
-  func openTables(growing formerOutputs: Set<String>) throws {
+  func openTables(growing formerOutputs: Set<String>, in folder: GraphFolder) throws {
     let tables: GraphTables = GraphTables.of(session)
     for (index, step) in steps.enumerated() {
       try step.explaining(of: plan.definition.name) {
@@ -96,7 +96,7 @@ final class GraphWiring {
         let isWritten: Bool = !step.inputs.isEmpty
         guard let whole = isWritten ? try plan.inputs(of: step).first : plan.shapes[index] else { return }
         let shape: TableSnapshot = try whole.prefix(formerCount ?? .max)
-        if step.method.role != .sourceByName, try tables.provide(step, shape, in: session) {
+        if step.method.role != .sourceByName, try tables.provide(step, shape, in: folder, session) {
           createdTables.append(name)
         }
         if step.isSubscribed { try session.shared.require(.read, to: name) }
@@ -106,7 +106,7 @@ final class GraphWiring {
         inlets[index] = [[table]]
       }
     }
-    run.deadLetters = try DeadLetterTable(of: plan.definition, in: session) { createdTables.append($0) }
+    run.deadLetters = try DeadLetterTable(of: plan.definition, in: folder, session) { createdTables.append($0) }
     run.owner?.deadLetters = run.deadLetters?.log
   }
 
@@ -458,7 +458,8 @@ final class GraphWiring {
         table: route.table.name, action: route.action, firstOffset: start,
         formerNames: resumes ? former.first { $0.isOf(route) }?.formerNames ?? [] : [], isInner: route.isInner
       ).resolved(in: session)
-      let stored: Int? = known == nil || isChanged ? nil : try subscription.storedOffset(in: session)
+      let stored: Int? =
+        known == nil || isChanged ? nil : try subscription.storedOffset(on: run.owner?.disk, in: session)
       if let table {
         try route.checkStart(
           at: stored.map { $0 + 1 } ?? start, in: table, of: plan.definition, isNew: known == nil, origin)

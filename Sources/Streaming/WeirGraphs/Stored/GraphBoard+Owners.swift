@@ -7,7 +7,8 @@ extension GraphBoard {
   func reserveNames(at site: Site) {
     PartNames.reserve(at: site) { [weak self, weak site] part in
       guard let self, let site else { return [] }
-      return self.all.filter { !$0.isDestroyed && $0.record.has(part) }.map { entry in
+      // A record that cannot be read has no names.
+      return ((try? self.visible(at: site)) ?? self.all).filter { !$0.isDestroyed && $0.record.has(part) }.map { entry in
         entry.record.owner.isDeleted(at: site) ? UserDirectory.administrator : entry.record.owner.name
       }
     }

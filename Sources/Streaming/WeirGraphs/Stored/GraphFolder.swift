@@ -8,20 +8,27 @@ import WeirTables
 /// The folder `streamGraphs` of a home. It has a file `NAME.graph` and a folder `NAME.checkpoint` for each graph, and a
 /// file `NAME.table` for each of their tables. The rows are with those of all persisted stream tables. A graph with a
 /// dead-letter table also has the file `NAME.letters`, and one with stored results the journal `NAME.rounds`.
+///
+/// A Raft group has such a folder on its `GroupDisk`, for the graphs that follow its leader and for its tables.
 package struct GraphFolder: Sendable {
   enum Kind: String { case graph, table, checkpoint, letters }
 
   let disk: any Disk
-  private let inventory: Inventory
+  /// Nil for the folder of a group, whose log cannot lose a single file.
+  private let inventory: Inventory?
   private let directory: String
 
   package init(in home: String, on disk: any Disk) {
     self.disk = disk
-    inventory = Inventory(of: home, on: disk)
+    inventory = disk is GroupDisk ? nil : Inventory(of: home, on: disk)
     directory = FilePath.join(home, "streamGraphs")
   }
 
   init(of site: Site) { self.init(in: site.settings.directory, on: site.host.disk) }
+
+  init(on group: GroupDisk) { self.init(in: group.home, on: group) }
+
+  var group: GroupDisk? { disk as? GroupDisk }
 
   func journal(of graph: String) -> String { FilePath.join(directory, graph + JournalFiles.ending) }
 
@@ -53,7 +60,7 @@ package struct GraphFolder: Sendable {
   /// Whether a graph or table has a file, or had one until it was lost.
   func knows(_ name: String, _ kind: Kind) throws -> Bool {
     let path: String = path(name, kind)
-    return try onDisk { try disk.exists(path) } || inventory.entry(of: path) != nil
+    return try onDisk { try disk.exists(path) } || inventory?.entry(of: path) != nil
   }
 
   /// Takes the lock of the home, so that no second process runs the same graphs.
@@ -77,16 +84,35 @@ package struct GraphFolder: Sendable {
       try onDisk { _ = try disk.open(path + ".tmp", .ownerOnly) }
       try disk.commit(contents, to: path)
     }
-    inventory.add(path, of: Self.owner(name, kind), as: .presence)
+    inventory?.add(path, of: Self.owner(name, kind), as: .presence)
   }
 
   func remove(_ name: String, _ kind: Kind) throws {
     let path: String = path(name, kind)
-    if kind != .checkpoint { try inventory.remove(path) }
+    if kind != .checkpoint { try inventory?.remove(path) }
     try onDisk {
       guard try disk.exists(path) else { return }
       try disk.removeTree(path)
       try disk.syncCommit(in: directory)
+    }
+  }
+
+  /// Copies the checkpoint, the journal and the ledger of a graph that does not run.
+  func copyProgress(of name: String, from other: GraphFolder) throws {
+    let folders: [String] = [path(name, .checkpoint), journal(of: name)].map(FilePath.name)
+    try onDisk {
+      var copies: [String] = []
+      try PresentFiles(on: other.disk).walk(other.directory) { relative, file in
+        guard folders.contains(String(relative.prefix { $0 != "/" })) || relative == name + ".letters" else {
+          return false
+        }
+        let target: String = FilePath.join(directory, relative)
+        try disk.makeDurableDirectories(file == nil ? target : directory)
+        if file != nil { try disk.write(try other.disk.contents(of: other.directory + "/" + relative), to: target) }
+        copies.append(target)
+        return true
+      }
+      try disk.sync(copies)
     }
   }
 

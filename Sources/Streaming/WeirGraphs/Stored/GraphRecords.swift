@@ -93,6 +93,8 @@ struct GraphRecord {
   var hadNoCheckpoints: Bool = false
   /// Whether a sink of its last run was a function.
   var callsFunction: Bool = false
+  /// See `GraphPlacement.obstacle`.
+  var obstacle: String = ""
 
   var name: String { definition.name }
 
@@ -102,7 +104,7 @@ struct GraphRecord {
     encoder.add(name)
     encoder.add(numbers: [
       created, Int(wish.rawValue), isSaved ? 1 : 0, revision, 0, renames.periods.count, hasPositions ? 1 : 0,
-      hadNoCheckpoints ? 1 : 0, callsFunction ? 1 : 0,
+      hadNoCheckpoints ? 1 : 0, callsFunction ? 1 : 0, 0,
     ])
     let keys: [String] = settings.given.keys.sorted()
     encoder.add(keys)
@@ -123,6 +125,7 @@ struct GraphRecord {
     let ended: [String] = formerEnds.keys.sorted()
     encoder.add(ended)
     encoder.add(numbers: ended.compactMap { formerEnds[$0] })
+    encoder.add(obstacle)
     encoder.add(arguments: definition.variables)
     for step in definition.steps { encoder.add(step: step) }
     return encoder.bytes
@@ -134,9 +137,9 @@ struct GraphRecord {
       let name: String = try decoder.text()
       // Each later version has more numbers.
       let given: [Int] = try decoder.numbers()
-      // The fifth one is unused.
+      // The fifth and the tenth one are unused.
       let numbers: [Int] = given + Array(repeating: 0, count: 6)
-      guard (3...9).contains(given.count), let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
+      guard (3...10).contains(given.count), let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
         throw decoder.next.newer("an unknown state of a stream graph")
       }
       var record: GraphRecord = GraphRecord(
@@ -159,9 +162,13 @@ struct GraphRecord {
         for index in record.subscriptions.indices { record.subscriptions[index].formerNames = try decoder.names() }
         for (table, end) in zip(try decoder.names(), try decoder.numbers()) { record.formerEnds[table] = end }
       }
+      if given.count > 9 { record.obstacle = try decoder.text() }
       record.definition.variables = try decoder.arguments(in: path)
       while !decoder.isAtEnd {
         record.definition.steps.append(try decoder.step(after: record.definition.steps.count, in: path))
+      }
+      if given.count < 10, record.definition.steps.allSatisfy({ $0.table == nil || $0.method.isReplicated }) {
+        record.obstacle = "an earlier release has stored it, and it was not submitted since"
       }
       return record
     }

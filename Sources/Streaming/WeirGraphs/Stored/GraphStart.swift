@@ -36,14 +36,18 @@ final class GraphStart {
   private let caller: SessionContext
   private let session: SessionContext
   private let run: GraphRun = GraphRun()
-  private let folder: GraphFolder
+  private let board: GraphBoard
+  private var folder: GraphFolder { board.folder }
   private var wiring: GraphWiring?
   private var hasWrittenRecord: Bool = false
   var attempt: Attempt = .allColumns
   /// Set when the record of a changed graph is written.
   private var hasCommittedChange: Bool = false
 
-  init(_ entry: GraphEntry, replacing former: GraphEntry?, by occasion: Occasion, for caller: SessionContext) throws {
+  init(
+    _ entry: GraphEntry, replacing former: GraphEntry?, on board: GraphBoard, by occasion: Occasion,
+    for caller: SessionContext
+  ) throws {
     self.occasion = occasion
     var own: GraphEntry = entry
     allowsLoss = own.record.settings.given.removeValue(forKey: GraphSettings.lossKey.name) == 1
@@ -51,7 +55,7 @@ final class GraphStart {
     self.entry = own
     self.former = former
     self.caller = caller
-    folder = GraphFolder(of: caller.site)
+    self.board = board
     let sessions: SessionFactory = try entry.author?.sessions ?? entry.record.owner.sessions(beside: caller)
     session = sessions.makeSession(at: caller.site, output: GraphOutput(entry.name), cancellation: run.cancellation)
     if let author = entry.author { try session.receive(author.definitions) }
@@ -69,7 +73,7 @@ final class GraphStart {
         try StoredWork.run(if: occasion != .submission) {
           let plan: GraphPlan = try makePlan(origin)
           try session.enterAsOwner {
-            let owner: PipelineOwner = PipelineOwner(of: session)
+            let owner: PipelineOwner = PipelineOwner(of: session, on: folder.group)
             run.owner = owner
             try owner.acting { try build(plan, origin) }
           }
@@ -79,9 +83,9 @@ final class GraphStart {
       try caller.checkCancellation()
       try removeFormerCheckpoints()
     } catch {
-      do { try undo() } catch {
+      do { try undo() } catch  where !board.isFenced {
         caller.notify("weir: a failed start of \(entry.name) has left parts: \(ScriptError(error, at: .none).text)")
-      }
+      } catch {}
       throw error
     }
     entry.run = run
@@ -184,15 +188,7 @@ final class GraphStart {
   private func makePlan(_ origin: WarningOrigin) throws -> GraphPlan {
     let plan: GraphPlan = try tryFunctions()
     guard occasion == .submission else { return plan }
-    // Most names in metrics are columns, and a variable of the same name may be large.
-    var needed: Set<String> = []
-    for step in plan.definition.steps {
-      let inputs: [TableSnapshot] = step.inputs.compactMap { plan.shapes[$0] }
-      for argument in step.arguments {
-        needed.formUnion(try argument.names().filter { name in inputs.allSatisfy { $0.columnIndex(name) == nil } })
-      }
-    }
-    entry.record.definition.variables.removeAll { $0.stored.isEmpty && !needed.contains($0.name) }
+    try entry.record.definition.dropVariables(unusedIn: plan)
     if let reason = try entry.record.definition.store(in: caller), caller.peer != nil {
       throw KernelError(
         .value, "the stream graph \(entry.name) cannot be stored: \(reason)",
@@ -209,7 +205,7 @@ final class GraphStart {
     if allowsLoss, record.isSaved, !isSaved { return nil }
     let directory: String? = record.isSaved ? folder.checkpoint(of: record) : nil
     let change: GraphChange = try GraphChange(
-      from: record, savedIn: directory, to: entry.record.definition, plan, in: session)
+      from: record, savedIn: directory, of: folder, to: entry.record.definition, plan, in: session)
     change.allowsGap = allowsGap
     change.rebuildsStates = record.isSaved && entry.record.settings.given["enable"] == nil && !allowsLoss
     // The steps may fit the former columns of their tables, which the next attempt tries.
@@ -225,14 +221,14 @@ final class GraphStart {
   private func prepareCheckpoint(for change: GraphChange?, _ plan: GraphPlan, _ origin: WarningOrigin) throws -> String?
   {
     guard isSaved else { return nil }
-    if !resumes { try Self.removeCheckpoint(of: entry.name, at: session.site) }
+    if !resumes { try Self.removeCheckpoint(of: entry.name, in: folder, at: session.site) }
     if resumes { try folder.removeCheckpoints(except: entry.record) }
     if change != nil { entry.record.revision += 1 }
     let directory: String = folder.checkpoint(of: entry.record)
     try onDisk { try folder.disk.makeDurableDirectories(directory) }
     run.owner?.revision.store(entry.record.revision, ordering: .relaxed)
     guard let change else { return directory }
-    let rebuild: StateRebuild = StateRebuild(of: plan, in: session)
+    let rebuild: StateRebuild = StateRebuild(of: plan, in: folder, session)
     var computed: GraphStates?
     if !change.rebuilt.isEmpty {
       let marks: GraphMarks = GraphMarks()
@@ -248,19 +244,19 @@ final class GraphStart {
   }
 
   /// The journal goes first, because it would be wrong for a graph without its checkpoint.
-  private static func removeCheckpoint(of name: String, at site: Site) throws {
-    try StreamHub.removeJournal(in: GraphFolder(of: site).journal(of: name), at: site)
-    try GraphFolder(of: site).remove(name, .checkpoint)
+  private static func removeCheckpoint(of name: String, in folder: GraphFolder, at site: Site) throws {
+    try StreamHub.removeJournal(in: folder.journal(of: name), on: folder.group, at: site)
+    try folder.remove(name, .checkpoint)
   }
 
   /// Removes the stored offsets whose names change their meaning. The former record gets them first, so that the former
   /// graph stays whole until the new record is written.
   private func releaseOffsets(for change: GraphChange) throws {
     former?.record.subscriptions = change.formerSubscriptions
-    if let former { try GraphBoard.of(session).save(former, at: session.site) }
+    if let former { try board.save(former) }
     let hub: StreamHub = try StreamHub.of(session)
     for subscription in change.formerSubscriptions + run.subscriptions where !change.keepsOffset(of: subscription) {
-      try hub.forgetOffset(of: subscription.topic(at: session.site))
+      try hub.forgetOffset(of: subscription.topic(at: session.site), on: folder.group)
     }
   }
 
@@ -268,11 +264,10 @@ final class GraphStart {
     let wiring: GraphWiring = GraphWiring(plan, run, keptSteps: keptSteps(), origin, in: session)
     self.wiring = wiring
     let layout: GraphLayout = try plan.layout()
-    // DolphinDB promises that a given offset holds at each start.
-    if layout.routes.contains(where: { $0.settings.given["subscription.sourceOffset"] != nil }) {
+    if layout.hasGivenOffset {
       entry.record.settings.given["enable"] = entry.record.settings.given["enable"] ?? 0
     }
-    try wiring.openTables(growing: growingOutputs())
+    try wiring.openTables(growing: growingOutputs(), in: folder)
     let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
     if occasion == .submission { try plan.checkUpdates() }
     let change: GraphChange? = try planChange(plan, origin)
@@ -315,7 +310,9 @@ final class GraphStart {
     if let change { try releaseOffsets(for: change) }
     if !keepsOffsets {
       let hub: StreamHub = try StreamHub.of(session)
-      for subscription in earlier + run.subscriptions { try hub.forgetOffset(of: subscription.topic(at: session.site)) }
+      for subscription in earlier + run.subscriptions {
+        try hub.forgetOffset(of: subscription.topic(at: session.site), on: folder.group)
+      }
     }
     entry.record.wish = .running
     entry.record.isSaved = isSaved
@@ -327,7 +324,7 @@ final class GraphStart {
     if change == nil {
       try folder.write(entry.record.bytes, entry.name, .graph)
     } else {
-      try GraphBoard.of(session).save(entry, at: session.site)
+      try board.save(entry)
       hasCommittedChange = true
     }
     try resume(wiring, after: continued, isChanged: change != nil, origin)
@@ -349,7 +346,7 @@ final class GraphStart {
     try run.saveFirstLedger()
     if isSaved {
       owner.rounds.journal = try PipelineJournal(
-        of: entry.name, in: folder.journal(of: entry.name), after: max(run.marks.round ?? 0, 0), hub)
+        of: entry.name, in: folder.journal(of: entry.name), on: folder.group, after: max(run.marks.round ?? 0, 0), hub)
       try wiring.dropFormerResults(of: entry.record, from: stored)
       if continued?.hasPositions == false { try warnOfFormerResults(readingFrom: stored, origin) }
     }
@@ -397,8 +394,8 @@ final class GraphStart {
   }
 
   private func removeFormerCheckpoints() throws {
-    if !isSaved { try Self.removeCheckpoint(of: entry.name, at: session.site) }
-    guard isSaved, hasCommittedChange else { return }
+    if !isSaved { try Self.removeCheckpoint(of: entry.name, in: folder, at: session.site) }
+    guard isSaved, hasCommittedChange, !board.isFenced else { return }
     // The former graph cannot come back after this, and the next start tries the removal again.
     do { try folder.removeCheckpoints(except: entry.record) } catch {
       caller.notify(
@@ -408,7 +405,7 @@ final class GraphStart {
 
   /// Graphs such as `a.orca_graph.b` and `orca_graph.a_b` name their subscriptions alike, and would share offsets.
   private func requireOwnTopics() throws {
-    for other in try GraphBoard.of(session).all where other.name != entry.name && !other.isDestroyed {
+    for other in board.neighbours where other.name != entry.name && !other.isDestroyed {
       for own in run.subscriptions
       where other.record.subscriptions.contains(where: { $0.table == own.table && $0.action == own.action }) {
         throw KernelError(
@@ -424,12 +421,14 @@ final class GraphStart {
     try cleaner.enterAsOwner {
       if !hasWrittenRecord { run.subscriptions = [] }
       try run.end(in: cleaner)
+      // The next leader goes on with whatever this start has committed.
+      if board.isFenced { return }
       if hasCommittedChange, try !revertChange(in: cleaner) { return }
-      if isFresh { try Self.forgetProgress(of: entry.name, run.subscriptions, in: cleaner) }
+      if isFresh { try Self.forgetProgress(of: entry.name, run.subscriptions, in: folder, cleaner) }
       if hasWrittenRecord, let former { try folder.write(former.record.bytes, entry.name, .graph) }
       if hasWrittenRecord, former == nil { try folder.remove(entry.name, .graph) }
       if resumes, let former { try folder.removeCheckpoints(except: former.record) }
-      try GraphBoard.of(cleaner).dropUnused(wiring.createdTables, of: entry.name, in: cleaner)
+      try board.dropUnused(wiring.createdTables, of: entry.name, in: cleaner)
     }
   }
 
@@ -438,19 +437,24 @@ final class GraphStart {
   private func revertChange(in cleaner: SessionContext) throws -> Bool {
     guard let former, run.owner?.rounds.hasOpened != true else { return false }
     for subscription in run.subscriptions {
-      if let stored = try subscription.storedOffset(in: cleaner), stored >= subscription.firstOffset { return false }
+      let stored: Int? = try subscription.storedOffset(on: folder.group, in: cleaner)
+      if let stored, stored >= subscription.firstOffset { return false }
     }
     let hub: StreamHub = try StreamHub.of(cleaner)
-    for subscription in run.subscriptions { try hub.forgetOffset(of: subscription.topic(at: cleaner.site)) }
-    try GraphBoard.of(cleaner).save(former, at: cleaner.site)
+    for own in run.subscriptions { try hub.forgetOffset(of: own.topic(at: cleaner.site), on: folder.group) }
+    try board.save(former)
     return true
   }
 
   /// Removes the checkpoint, the ledger and the offsets of a graph that does not run.
-  static func forgetProgress(of name: String, _ subscriptions: [GraphSubscription], in session: SessionContext) throws {
-    try removeCheckpoint(of: name, at: session.site)
-    try GraphFolder(of: session.site).remove(name, .letters)
+  static func forgetProgress(
+    of name: String, _ subscriptions: [GraphSubscription], in folder: GraphFolder, _ session: SessionContext
+  ) throws {
+    try removeCheckpoint(of: name, in: folder, at: session.site)
+    try folder.remove(name, .letters)
     let hub: StreamHub = try StreamHub.of(session)
-    for known in subscriptions { try hub.forgetOffset(of: try known.resolved(in: session).topic(at: session.site)) }
+    for known in subscriptions {
+      try hub.forgetOffset(of: try known.resolved(in: session).topic(at: session.site), on: folder.group)
+    }
   }
 }

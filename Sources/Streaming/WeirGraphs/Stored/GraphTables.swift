@@ -5,6 +5,8 @@ import WeirStreams
 import WeirTables
 
 /// The stream tables of graphs. Each is shared under its full name, and is opened at its first use in a process.
+///
+/// The leader of a Raft group creates and drops the replicated ones, and their records are in the group's folder.
 final class GraphTables: SiteService, Sendable {
   /// Held while a table is opened, created or dropped.
   private let lock: RecursiveLock = RecursiveLock()
@@ -15,7 +17,9 @@ final class GraphTables: SiteService, Sendable {
   func find(_ name: String, in session: SessionContext) throws -> EmbeddedValue? {
     if let table = session.shared.value(name) { return EmbeddedValue(table) }
     try lock.withLock {
-      guard session.shared.value(name) == nil, let record = try record(name, at: session.site) else { return }
+      guard session.shared.value(name) == nil, let record = try record(name, at: session.site),
+        !record.step.method.isReplicated
+      else { return }
       try open(record, beside: session)
     }
     guard let table = session.shared.value(name) else { return nil }
@@ -31,9 +35,31 @@ final class GraphTables: SiteService, Sendable {
   }
 
   func record(_ name: String, at site: Site) throws -> GraphTableRecord? {
-    let folder: GraphFolder = GraphFolder(of: site)
-    let path: String = folder.path(name, .table)
-    return try onDisk { try folder.disk.exists(path) } ? try GraphTableRecord.read(path, on: folder.disk) : nil
+    for folder in Self.folders(with: name, at: site) {
+      let path: String = folder.path(name, .table)
+      if try onDisk({ try folder.disk.exists(path) }) { return try GraphTableRecord.read(path, on: folder.disk) }
+    }
+    return nil
+  }
+
+  /// The folders that may have the record of a table. Before format 11, that of a replicated one was on a node.
+  private static func folders(with name: String, at site: Site) -> [GraphFolder] {
+    let groups: [any GraphGroup] = site.graphGroups.filter { $0.tableNumber(name) != nil }
+    return groups.map { GraphFolder(on: $0.replica(at: site)) } + [GraphFolder(of: site)]
+  }
+
+  /// The tables of a site and of its groups, in alphabetical order.
+  static func names(at site: Site) throws -> [String] {
+    var names: [String] = try GraphFolder(of: site).names(.table)
+    for group in site.graphGroups {
+      names += try GraphFolder(on: group.replica(at: site)).names(.table).filter { group.tableNumber($0) != nil }
+    }
+    return Set(names).sorted()
+  }
+
+  /// Whether a table has this name, also one that the user may not read, or whose files are damaged.
+  func exists(_ name: String, in session: SessionContext) throws -> Bool {
+    try session.shared.names.contains(name) || GraphFolder(of: session.site).knows(name, .table)
   }
 
   /// The columns of `colNames` and `colTypes`.
@@ -104,9 +130,21 @@ final class GraphTables: SiteService, Sendable {
   }
 
   /// Creates the table of a step, or checks that the existing one fits.
+  /// - Parameter folder: that of the graph that needs it.
   /// - Returns: whether the table is new.
-  func provide(_ step: GraphStep, _ shape: TableSnapshot, in session: SessionContext) throws -> Bool {
-    try lock.withLock {
+  func provide(
+    _ step: GraphStep, _ shape: TableSnapshot, in folder: GraphFolder, _ session: SessionContext
+  ) throws -> Bool {
+    if let group = try step.raftGroup(in: session), folder.group?.group !== group, group.hasMember(session.site),
+      try find(step.name, in: session) == nil
+    {
+      var isNew: Bool = false
+      try GraphBoard.changing([], on: group, for: session) { board, leader in
+        isNew = try GraphTables.of(leader).provide(step, shape, in: board.folder, leader)
+      }
+      return isNew
+    }
+    return try lock.withLock {
       if let table = try find(step.name, in: session) {
         try check(table, for: step, shape, in: session)
         return false
@@ -120,7 +158,6 @@ final class GraphTables: SiteService, Sendable {
       for index in own.arguments.indices { try own.arguments[index].store(in: session) }
       let record: GraphTableRecord = GraphTableRecord(owner: try GraphOwner(of: session), step: own)
       // The record comes first, so that a crash leaves no rows without an owner.
-      let folder: GraphFolder = GraphFolder(of: session.site)
       try folder.write(record.bytes, step.name, .table)
       do { try open(record, beside: session) } catch {
         try folder.remove(step.name, .table)
@@ -205,18 +242,18 @@ final class GraphTables: SiteService, Sendable {
   /// Whether a table has a record, and `drop` is not about to remove that.
   func isDeclared(_ name: String, at site: Site) throws -> Bool {
     guard GraphHooks.isTableName(name), !name.contains("/"), !lock.isHeldByThisTask else { return false }
-    return try GraphFolder(of: site).knows(name, .table)
+    return try Self.folders(with: name, at: site).contains { try $0.knows(name, .table) }
   }
 
   /// Removes a table with its rows.
-  func drop(_ name: String, in session: SessionContext) throws {
+  func drop(_ name: String, from folder: GraphFolder, in session: SessionContext) throws {
     try lock.withLock {
       guard try checkDrop(of: name, in: session) else { return }
       let isOpen: Bool = session.shared.value(name) != nil
       if try isOpen || hasFiles(name, in: session) {
         try session.apply("dropStreamTable", [.text(name), EmbeddedValue(.bool(!isOpen))])
       }
-      try GraphFolder(of: session.site).remove(name, .table)
+      try folder.remove(name, .table)
     }
   }
 

@@ -14,10 +14,10 @@ final class LedgerFile {
   /// The ledger that the file has; nil if it has none of this table.
   private(set) var stored: DeadLetterLedger?
 
-  init(of graph: String, table: String, at site: Site) {
+  init(of graph: String, table: String, in folder: GraphFolder) {
     self.graph = graph
     self.table = table
-    folder = GraphFolder(of: site)
+    self.folder = folder
   }
 
   /// - Throws: `.io` for a damaged file.

@@ -48,8 +48,8 @@ package final class EngineRequest: @unchecked Sendable {
 
   /// No number of rows triggers a checkpoint. The builder calls `StreamHub.takeCheckpoint`.
   func snapshots(in session: SessionContext) throws -> EngineSnapshots? {
-    try directory.map {
-      try EngineSnapshots(of: name, in: $0, every: .max, rules: session.legacy, on: session.site.host)
-    }
+    guard let directory else { return nil }
+    let host: Host = session.site.host.using(PipelineOwner.builder?.disk)
+    return try EngineSnapshots(of: name, in: directory, every: .max, rules: session.legacy, on: host)
   }
 }

@@ -5,7 +5,7 @@ import WeirTables
 
 /// The snapshot of an engine that does not run, for a builder that plans which engine will resume it.
 ///
-///     guard let state = try StoredState(of: "bars", in: directory, for: session) else { return }
+///     guard let state = try StoredState(of: "bars", in: directory, on: disk, for: session) else { return }
 ///     if state.differences(from: request.fingerprint).isEmpty { try state.write(as: "bars2", in: next) }
 package final class StoredState {
   /// The states, without the header and the counters.
@@ -18,12 +18,11 @@ package final class StoredState {
   /// Completes a checkpoint that a crash has interrupted, also its offsets.
   /// - Returns: nil for an engine without a snapshot.
   /// - Throws: `.io` for a damaged file.
-  package init?(of engine: String, in directory: String, for session: SessionContext) throws {
-    let disk: any Disk = session.site.host.disk
+  package init?(of engine: String, in directory: String, on disk: any Disk, for session: SessionContext) throws {
     let file: SnapshotFile = SnapshotFile(member: try Self.member(engine, in: directory, on: disk), disk: disk)
     try file.recover()
     guard let contents = try file.read() else { return nil }
-    _ = try StreamHub.of(session).completeOffsets(of: contents.record)
+    _ = try StreamHub.of(session).completeOffsets(of: contents.record, on: disk)
     let header: SnapshotHeader = try SnapshotHeader(of: contents.columns)
     self.disk = disk
     fingerprint = header.fingerprint

@@ -67,7 +67,14 @@ extension StreamHub {
   }
 
   /// Waits until a subscription has handled its rows.
-  package func flush(topic: String) throws { try flush(topic) }
+  /// - Parameter end: the offset before which a replicated table has to bring them first.
+  package func flush(topic: String, before end: Int) throws {
+    try wait(looksAtClock: true) {
+      guard let own = topics[topic], own.remote != nil, own.sourceFailure == nil else { return true }
+      return own.table.endOffset >= end
+    }
+    try flush(topic)
+  }
 
   /// Ends a subscription, if it exists, and keeps its offset.
   /// - Parameter isFlushed: whether its queued rows are handled first.
@@ -77,12 +84,33 @@ extension StreamHub {
   }
 
   /// Removes the journal of a graph that does not run.
-  package static func removeJournal(in directory: String, at site: Site) throws {
+  package static func removeJournal(in directory: String, on disk: GroupDisk? = nil, at site: Site) throws {
     existing(at: site)?.journals.journal(in: directory)?.abandon()
-    try JournalFiles(directory, on: site.host).remove()
+    try JournalFiles(directory, on: site.host.using(disk)).remove()
   }
 
-  package func forgetOffset(of topic: String) throws { _ = try removeOffset(of: topic) }
+  /// The offsets on the disk of a Raft group, or on that of the site for nil.
+  func offsets(on disk: GroupDisk?) -> OffsetFolder {
+    guard let disk, let site else { return offsetFolder }
+    return OffsetFolder(of: site, on: disk)
+  }
+
+  /// The last offset that a graph has stored for a topic; nil for none.
+  package func storedOffset(of topic: String, on disk: GroupDisk?) throws -> Int? {
+    try offsets(on: disk).stored(topic)
+  }
+
+  package func forgetOffset(of topic: String, on disk: GroupDisk?) throws {
+    guard let disk else { return _ = try removeOffset(of: topic) }
+    _ = try offsets(on: disk).remove(topic)
+  }
+
+  /// Copies the offset of a graph that moves between a node and a Raft group.
+  package static func copyOffset(of topic: String, from source: (Site, GroupDisk?), to target: (Site, GroupDisk?)) throws
+  {
+    let offset: Int? = try OffsetFolder(of: source.0, on: source.1).stored(topic)
+    try OffsetFolder(of: target.0, on: target.1).open(topic, syncs: true).store(offset ?? -1)
+  }
 
   /// Drops engines. No checkpoint has only a part of them.
   package func drop(_ values: [EmbeddedValue], from board: EngineBoard) throws {

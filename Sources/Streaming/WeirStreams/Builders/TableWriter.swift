@@ -156,7 +156,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     hub.monitor.withLock { lane.begin() }
     while let blocks = nextBlocks() {
       let obstacle: ScriptError? = PipelineNode.current.withValue(lane.pipelineNode) { author.acting { write(blocks) } }
-      end(blocks, obstacle)
+      end(blocks, lane.pipelineNode.owner?.isFenced == true ? nil : obstacle)
     }
     hub.retries.cancel(part)
   }

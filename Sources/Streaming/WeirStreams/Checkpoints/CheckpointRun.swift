@@ -181,7 +181,7 @@ final class CheckpointRun: @unchecked Sendable {
       }
       first.isDue.store(true, ordering: .relaxed)
       for (table, offset) in written { first.outputs.noteWrite(to: table, at: offset) }
-      guard failure.kind != .interrupted else { return [] }
+      guard failure.kind != .interrupted, first.owner?.isFenced != true else { return [] }
       let text = "the checkpoint of the engine \(engines[0].name) failed: \(failure.text)"
       // A change of the leader is counted, but needs no notice.
       let isNew: Bool = first.status.error.isEmpty && (lease == nil || failure.kind == .io)

@@ -68,6 +68,8 @@ final class PipelineNode: @unchecked Sendable {
     addresses = [identity]
   }
 
+  var mayWriteFiles: Bool { isSavingFiles && owner?.isFenced != true }
+
   var address: Int { Int(bitPattern: ObjectIdentifier(self)) }
 
   /// Whether a restart computes a batch again whose function has met a fault of the disk. A graph keeps such rows as

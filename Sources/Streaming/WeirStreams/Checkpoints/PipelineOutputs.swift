@@ -20,9 +20,15 @@ final class PipelineOutputs: @unchecked Sendable {
     /// Has the mark of the batch; nil for none.
     let write: WriteRound?
 
+    /// Whether the former leader of a Raft group may be writing it too. The table then has to judge it alone.
+    private var mayComeTwice: Bool {
+      guard let write, write.history != .none else { return false }
+      return (write.journal as? PipelineJournal)?.groupDisk != nil
+    }
+
     /// Whether one append may have the rows of both. Nobody subscribes to a table of a database.
     func joins(_ next: Batch) -> Bool {
-      target.cell.rowTarget === next.target.cell.rowTarget && target.cell.rowTarget?.segmented != nil
+      !mayComeTwice && target.cell.rowTarget === next.target.cell.rowTarget && target.cell.rowTarget?.segmented != nil
         && columns.elementsEqual(next.columns) { $0.scalarTag == $1.scalarTag && $0.storage == $1.storage }
     }
   }

@@ -166,11 +166,11 @@ extension StreamHub {
 
   /// Stores the offsets of a restored checkpoint, if a crash came between its commit and that step.
   /// - Returns: the record with the names that its topics have in this process.
-  func completeOffsets(of record: CheckpointRecord) throws -> CheckpointRecord {
+  func completeOffsets(of record: CheckpointRecord, on disk: any Disk) throws -> CheckpointRecord {
     var present: CheckpointRecord = record
     for (index, offset) in record.offsets.enumerated() {
       present.offsets[index].topic = offsetFolder.presentName(of: offset.topic)
-      if !hasSubscription(present.offsets[index].topic) { try offsetFolder.complete(offset) }
+      if !hasSubscription(present.offsets[index].topic) { try offsets(on: disk as? GroupDisk).complete(offset) }
     }
     return present
   }
@@ -192,7 +192,7 @@ extension StreamHub {
       pipelines.remove(engine.pipelineNode)
       for lane in engine.lanes { pipelines.remove(lane.pipelineNode) }
       replays.removeAll { $0.node === engine.pipelineNode }
-      while engine.pipelineNode.isSavingFiles { monitor.wait() }
+      while engine.pipelineNode.mayWriteFiles { monitor.wait() }
     }
     removeEndedSubscriptions { $0.pipelineNode.pipeline == nil }
   }
@@ -271,7 +271,7 @@ extension StreamHub {
       for replay in exchange(&replays, with: []) { released.append(replay) }
       for waiting in exchange(&waitingNodes, with: []) { released.append(waiting.node) }
       pipelines.undecided = []
-      while saving.contains(where: { $0.isSavingFiles }) { monitor.wait() }
+      while saving.contains(where: { $0.mayWriteFiles }) { monitor.wait() }
       return released
     }
   }

@@ -92,7 +92,8 @@ package final class DeadLetters: @unchecked Sendable {
   /// The offsets of the entries that the table has, in memory or on disk.
   package var offsets: Range<Int> {
     guard let stream = table?.cell.table else { return 0..<0 }
-    let first: Int = min(stream.firstOffsetOnDisk ?? .max, stream.snapshot.firstOffset)
+    let stored: Int? = stream.firstOffsetOnDisk ?? (stream.replicator as? any ReplicaHistory)?.firstStoredOffset
+    let first: Int = min(stored ?? .max, stream.snapshot.firstOffset)
     return first..<stream.endOffset
   }
 

@@ -136,7 +136,7 @@ final class EngineSnapshots {
     lastMessage = numbers[0]
     // The checkpoint would have replaced any other id with the offset of its source.
     hasOwnID = lastMessage >= 0 && record.offsets.count == 1 && Int64(record.offsets[0].handled) != lastMessage
-    let present: CheckpointRecord = try node.hub.completeOffsets(of: record)
+    let present: CheckpointRecord = try node.hub.completeOffsets(of: record, on: host.disk)
     node.hub.monitor.withLock {
       node.record = present
       (node.status.message, node.status.time) = (numbers[0], numbers[1])

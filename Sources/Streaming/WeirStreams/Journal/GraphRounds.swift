@@ -39,6 +39,8 @@ package final class GraphRounds: @unchecked Sendable {
   package let isEnding: Atomic<Bool> = Atomic(false)
   /// Set when results are missing. The positions of later ones would make a restart skip them, so no round follows.
   let isBroken: Atomic<Bool> = Atomic(false)
+  /// See `PipelineOwner.isFenced`.
+  let isFenced: Atomic<Bool> = Atomic(false)
   let isRunning: Atomic<Bool> = Atomic(false)
   /// Whether the outputs drop former results. A checkpoint would forget how many they have dropped.
   package let dropsFormerResults: Atomic<Bool> = Atomic(false)
@@ -53,8 +55,9 @@ package final class GraphRounds: @unchecked Sendable {
   /// Whether the start has let new rounds begin.
   package var hasOpened: Bool { journal != nil && !isStarting.load(ordering: .relaxed) }
 
-  var mayCheckpoint: Bool {
+  package var mayCheckpoint: Bool {
     !isStarting.load(ordering: .relaxed) && !dropsFormerResults.load(ordering: .relaxed)
+      && !isFenced.load(ordering: .relaxed)
   }
 
   /// Whether its subscriptions wait for the end of the start.

@@ -66,7 +66,9 @@ final class JournalWriter: @unchecked Sendable {
   func syncAll() throws {
     for journal in monitor.withLock({ active }) where journal.state.withLock({ $0.failure == nil }) {
       let last: Int = journal.wantedEntry.load(ordering: .sequentiallyConsistent)
-      do { try journal.sync(through: last) } catch  where FailureClass(of: error) != .stop(.interruption) {}
+      do { try journal.sync(through: last) } catch
+        where journal.isFenced || FailureClass(of: error) != .stop(.interruption)
+      {}
     }
   }
 

@@ -19,6 +19,7 @@ extension PipelineJournal {
         try writeEntries(isHurried: isHurried)
       }
     } catch { failure = KernelError(converting: error) }
+    guard !isFenced else { return false }
     for table in state.withLock({ $0.queued }) { table.queue?.noteJournal(self, failure: failure) }
     do {
       try writing.withLock {
@@ -31,7 +32,7 @@ extension PipelineJournal {
       if failure != nil { own.failureCount += 1 }
       return exchange(&own.failure, with: failure) != nil
     }
-    if let failure {
+    if let failure, !isFenced {
       writer.retries.noteFailure(of: part, "the journal of \(name) is not written: \(failure.text)") { [self] in
         _ = writer.wake(self, isHurried: true)
       }
@@ -142,19 +143,22 @@ extension PipelineJournal {
   /// Lets the results that wait go to their tables, and ends the use of the files.
   /// - Throws: `.io`, `.interrupted`. The writer's thread then goes on trying.
   package func close() throws {
-    try sync(through: wantedEntry.load(ordering: .sequentiallyConsistent))
+    if !isFenced { try sync(through: wantedEntry.load(ordering: .sequentiallyConsistent)) }
     abandon()
   }
 
   /// Ends the use of the files. Results that still wait are written without their entries, and store no offset.
   func abandon() {
-    writing.withLock {
-      isClosed = true
-      files.close()
-      syncCheckpoint = nil
-      goal = nil
-      syncedEntry.store(.max / 2, ordering: .releasing)
+    // A node may crash within an event of its cluster, for which a write to a fenced disk is waiting.
+    if !isFenced {
+      writing.withLock {
+        isClosed = true
+        files.close()
+        syncCheckpoint = nil
+        goal = nil
+      }
     }
+    syncedEntry.store(.max / 2, ordering: .releasing)
     forgetReceipts()
     for table in state.withLock({ $0.queued }) { table.queue?.noteJournal(self, failure: nil) }
     writer.retries.cancel(part)

@@ -44,6 +44,8 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   /// Whether its checkpoint is the offset of a subscription, and not the number of a round.
   let isOfSubscription: Bool
   let writer: JournalWriter
+  /// Nil for the disk of the site.
+  let groupDisk: GroupDisk?
   let state: Mutex<State> = Mutex(State())
   let syncedEntry: Atomic<Int> = Atomic(0)
   let wantedEntry: Atomic<Int> = Atomic(0)
@@ -81,12 +83,15 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   /// Opens the journal in a directory.
   /// - Parameter checkpoint: the last round of a graph's checkpoint; nil for a subscription.
   /// - Throws: `.io`
-  package init(of name: String, in directory: String, after checkpoint: Int?, _ hub: StreamHub) throws {
+  package init(
+    of name: String, in directory: String, on disk: GroupDisk? = nil, after checkpoint: Int?, _ hub: StreamHub
+  ) throws {
+    groupDisk = disk
     self.name = name
     isOfSubscription = checkpoint == nil
     writer = hub.journals
     try hub.journals.journal(in: directory)?.close()
-    files = JournalFiles(directory, on: hub.host)
+    files = JournalFiles(directory, on: hub.host.using(disk))
     let (known, rounds) = try files.read { checkpoint == nil ? $0.offsets.upperBound - 1 : $0.round }
     id = known ?? hub.journals.makeID()
     recorded = rounds.drop { $0.start.round <= checkpoint ?? -1 }
@@ -101,6 +106,8 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     }
     hub.journals.add(self)
   }
+
+  package var isFenced: Bool { groupDisk?.isFenced == true }
 
   package var hasRecordedRounds: Bool { !recorded.isEmpty }
 
@@ -234,11 +241,12 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   }
 
   package func sync(through entry: Int) throws {
-    guard syncedEntry.load(ordering: .acquiring) < entry else { return }
+    guard syncedEntry.load(ordering: .acquiring) < entry || isFenced else { return }
     if PipelineNode.current.value?.lane == nil { hasWaited.store(true, ordering: .relaxed) }
     wantedEntry.max(entry, ordering: .sequentiallyConsistent)
     let known: Int = state.withLock { $0.failureCount }
     try writer.wait(for: self) {
+      if isFenced { throw GroupDisk.fenceError }
       if syncedEntry.load(ordering: .acquiring) >= entry { return true }
       if let failure = state.withLock({ $0.failureCount > known ? $0.failure : nil }) { throw failure }
       return false

@@ -23,13 +23,27 @@ package final class PipelineOwner: Sendable {
   /// The receivers of the results of parallel copies.
   private let syncedReceivers: Mutex<Set<ObjectIdentifier>> = Mutex([])
 
-  package init(of session: SessionContext) {
+  /// Has its journal, its snapshots and its offsets; nil for the disk of its site.
+  package let disk: GroupDisk?
+
+  package init(of session: SessionContext, on disk: GroupDisk? = nil) {
+    self.disk = disk
     user = StreamOwner(of: session)
     cancellation = session.cancellation
     let users: UserDirectory = session.site.users
     let name: String = session.principal.identity.name
     let created: Int64? = users.user(name)?.created
     hasAccount = { created == nil || users.user(name)?.created == created }
+    disk?.add(self)
+  }
+
+  /// Whether the graph has passed to another leader. This run then stores, writes and reports nothing.
+  var isFenced: Bool { disk?.isFenced == true }
+
+  func stopAtFence() {
+    rounds.isFenced.store(true, ordering: .sequentiallyConsistent)
+    rounds.isBroken.store(true, ordering: .sequentiallyConsistent)
+    cancellation.request()
   }
 
   /// The name of a subscription in the journal of the graph that is being built. A changed graph has another

@@ -56,7 +56,7 @@ extension StreamHub {
   package func endWaitingRows(of owner: PipelineOwner) throws {
     for (node, part) in monitor.withLock({ waitingNodes.filter { $0.node.owner === owner } }) {
       do { try PipelineNode.current.withValue(node) { try node.outputs.retry() } } catch {
-        notify("weir: a stream graph has stopped while rows for \(part.name) are not written")
+        if !owner.isFenced { notify("weir: a stream graph has stopped while rows for \(part.name) are not written") }
         try node.outputs.discard()
       }
     }

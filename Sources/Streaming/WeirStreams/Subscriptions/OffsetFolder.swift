@@ -20,10 +20,10 @@ final class OffsetFolder: @unchecked Sendable {
   /// The aliases of the other nodes that the site has known. Their topics outlive a cluster that is dropped.
   private let otherNodes: Mutex<Set<String>> = Mutex([])
 
-  init(of site: Site) {
+  init(of site: Site, on group: GroupDisk? = nil) {
     self.site = site
-    directory = site.settings.offsetDirectory
-    disk = site.host.disk
+    directory = group.map { $0.home + "/offsets" } ?? site.settings.offsetDirectory
+    disk = group ?? site.host.disk
     isReadOnly = site.settings.isReadOnly
   }
 

@@ -6,6 +6,9 @@ package protocol PublishingNetwork: SiteNetwork {
   /// Nil after the end of the cluster.
   var replicaWriters: ReplicaWriters? { get }
 
+  /// See `Site.graphGroups`.
+  func graphGroups(of site: Site) -> [any GraphGroup]
+
   /// The stream table that a node publishes under a name.
   /// - Parameters:
   ///   - action: the name of the subscription.

@@ -292,13 +292,14 @@ extension StreamHub {
       case .tick(let offset):
         try subscription.runner.handle(WaitingRows(try MessageBlock(without: subscription.table, offset: offset)))
       }
-      guard node.isMember.load(ordering: .relaxed) || node.owner != nil, let refusal = node.outputs.takeFailure() else {
-        return .handled(rows)
-      }
+      guard node.isMember.load(ordering: .relaxed) || node.owner != nil, let refusal = node.outputs.takeFailure(),
+        node.owner?.isFenced != true
+      else { return .handled(rows) }
       // The scheduler of retries reports rows that wait.
       if monitor.withLock({ waitingNodes.isEmpty }) || refusal.kind != .io { report(refusal, of: subscription) }
       return .failed(rows, refusal, at: host.clock.localNanoseconds())
     } catch {
+      if node.owner?.isFenced == true { return .handled(rows) }
       let error = ScriptError(error, at: .none)
       // Such a batch has reached only a part of the pipeline, and would pass in a replay.
       if case .stop(let reason) = FailureClass(of: error), node.owner == nil,

@@ -202,13 +202,13 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     if let store = network?.offsetStore(request.tableName, request.actionName, at: site) { return store }
     // An offset is as safe as the rows.
     let syncs = request.remote?.areRowsSynced ?? request.table.areRowsSynced
-    return try offsetFolder.open(topic, syncs: syncs)
+    return try offsets(on: PipelineOwner.builder?.disk).open(topic, syncs: syncs)
   }
 
   /// The last offset that was stored for a topic; nil for none.
   func processedOffset(of topic: String) throws -> Int? {
     if !Self.isInsideNode { try monitor.withLock { topics[topic]?.journal }?.settleIfPossible() }
-    return try offsetFolder.stored(topic)
+    return try offsets(on: monitor.withLock { topics[topic]?.pipelineNode.owner?.disk }).stored(topic)
   }
 
   /// A removed offset makes a pipeline count its rows again, so only a user who may read them removes another's.
