@@ -20,7 +20,8 @@ FEATURES = {"database": 1, "function": 1, "windows": 1, "parallel": 1, "variable
 NODES = ["NODE1", "NODE2", "NODE3"]
 SETTINGS = '{streamingHAMode: "raft", streamingRaftGroups: "2:NODE1:NODE2:NODE3"}'
 RESULTS = "table(1:0, `id`total`stamp, [LONG, LONG, LONG])"
-DATABASE = f'db = database("dfs://db", HASH, [LONG, 2]); for (t in `sunk`called) db.createPartitionedTable({RESULTS}, t, `id)'
+DATABASE = f"""db = database("dfs://db", HASH, [LONG, 2])
+for (t in `sunk`called) db.createPartitionedTable({RESULTS}, t, `id)"""
 # A job has no value that the client could wait for in simulated time, so it is polled.
 AWAIT = """def outcome(job) {
   runSimUntil(def(): isValid(getJobStatus(job).endTime[0]), 200s)
@@ -86,9 +87,10 @@ class FollowingHistory:
         ]
         optional = {
             "database": 'rows.sink("dfs://db/sunk")',
-            "function": f'createOrcaHaStreamTable("copies", `id`total`stamp, [LONG, LONG, LONG], 2, 100000); rows.sink(keep)',
-            "windows": f'ticks.haBuffer("buffered", 2, 100000).timeSeriesEngine({WINDOW}, {WINDOW}, <sum(v) as v>, `time)'
-            '.haSink("windows", 2, 100000)',
+            "function": 'createOrcaHaStreamTable("copies", `id`total`stamp, [LONG, LONG, LONG], 2, 100000)\n'
+            "rows.sink(keep)",
+            "windows": 'ticks.haBuffer("buffered", 2, 100000)'
+            f'.timeSeriesEngine({WINDOW}, {WINDOW}, <sum(v) as v>, `time).haSink("windows", 2, 100000)',
             "variables": 'ticks.udfEngine(counted).setEngineName("counter")',
             "declared": 'g.setDeadLetterTable("sums_failed")',
         }
@@ -99,16 +101,17 @@ class FollowingHistory:
 
     def strike(self, chance: random.Random, events: int) -> None:
         """Lets the leader fail after some events, and sometimes the next leader too."""
-        repairs = []
+        repairs, term = [], 0
         for attempt in range(1 + (chance.random() < 0.3)):
             if attempt:
-                self.run(f"runSimUntil(def(): max(getRaftStatus(2).term) > {term}, 5s)")  # noqa: F821
+                self.run(f"runSimUntil(def(): max(getRaftStatus(2).term) > {term}, 5s)")
             term, leader = self.run("max(getRaftStatus(2).term)", 0), self.leader()
             others = "".join(f"`{node}" for node in NODES if node != leader)
+            transfer = f"transferStreamingLeader(2, ({others})[{chance.randrange(2)}])"
             fault, repair = {
                 "crash": (f"crashDataNode(`{leader})", f"startDataNode(`{leader})"),
                 "stop": (f"stopDataNode(`{leader})", f"startDataNode(`{leader})"),
-                "transfer": (f"try {{ transferStreamingLeader(2, ({others})[{chance.randrange(2)}]) }} catch (ex) {{}}", ""),
+                "transfer": (f"try {{ {transfer} }} catch (ex) {{}}", ""),
                 "cut_off": (f"partitionNetwork([[`{leader}], {others}])", "healNetwork()"),
                 "freeze": (f"pauseDataNode(`{leader})", f"resumeDataNode(`{leader})"),
                 "power": (f"crashDataNode(`{leader}{others}); startDataNode(`{leader}{others})", ""),

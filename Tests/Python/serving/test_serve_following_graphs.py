@@ -72,7 +72,9 @@ def test_each_row_counts_once_while_a_client_writes_through_faults(cluster: Clus
 def test_members_pass_changes_on_with_the_privileges_of_the_caller(cluster: Cluster) -> None:  # noqa: F811
     (password := cluster.directory / "password").write_text("123456")
     cluster.start("--password-file", password)
-    cluster.controller.run('login("admin", "123456"); for (name in `ann`bob) createUser(name, "secret1")')
+    cluster.controller = ddb.Session()
+    cluster.controller.connect(HOST, cluster.ports["wire"], "admin", "123456")
+    cluster.controller.run('for (name in `ann`bob) createUser(name, "secret1")')
 
     def connect(user: str, node: str) -> ddb.Session:
         session = ddb.Session()

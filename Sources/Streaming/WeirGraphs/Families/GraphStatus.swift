@@ -244,7 +244,8 @@ extension GraphEntry {
     let checkpoint: String? = run?.failedCheckpoints.last?.error
     if let text = failure ?? defect { return text }
     if let group, isDue {
-      return node.isEmpty ? "it runs on the leader of raft group \(group.id), and none is in reach" : "\(node) starts it"
+      guard node.isEmpty else { return "\(node) starts it" }
+      return "it runs on the leader of raft group \(group.id), and none is in reach"
     }
     if let awaitedTable, run == nil, record.wish == .running {
       return "it starts when the raft group of \(awaitedTable) has a leader, and this node has caught up"

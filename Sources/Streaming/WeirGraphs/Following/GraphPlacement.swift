@@ -101,11 +101,8 @@ final class GraphPlacement {
     if let name = names.sorted().first(where: { session.shared.names.contains($0) && group.tableNumber($0) == nil }) {
       return "the shared object `\(name)`"
     }
-    if survey.builtins.contains("getStreamEngine"),
-      let name = survey.strings.sorted().first(where: EngineBoard.of(session).contains)
-    {
-      return "the engine `\(name)`"
-    }
+    let targets: [EmbeddedValue] = survey.targets.filter { $0.cell.table == nil && $0.cell.databaseTable == nil }
+    if !targets.isEmpty || survey.builtins.contains("getStreamEngine") { return "an engine or a table" }
     // A stored graph would write to a copy.
     var isCopied: Bool = ["name", "args"].contains(argument.name) && value.cell.table?.isReplicated == false
     for (own, parameter) in zip(bound, partial?.target.parameters.list ?? []) where parameter.isMutable {

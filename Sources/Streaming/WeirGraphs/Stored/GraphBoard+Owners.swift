@@ -8,7 +8,8 @@ extension GraphBoard {
     PartNames.reserve(at: site) { [weak self, weak site] part in
       guard let self, let site else { return [] }
       // A record that cannot be read has no names.
-      return ((try? self.visible(at: site)) ?? self.all).filter { !$0.isDestroyed && $0.record.has(part) }.map { entry in
+      let entries: [GraphEntry] = (try? self.visible(at: site)) ?? self.all
+      return entries.filter { !$0.isDestroyed && $0.record.has(part) }.map { entry in
         entry.record.owner.isDeleted(at: site) ? UserDirectory.administrator : entry.record.owner.name
       }
     }

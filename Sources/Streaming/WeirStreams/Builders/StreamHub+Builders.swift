@@ -106,8 +106,9 @@ extension StreamHub {
   }
 
   /// Copies the offset of a graph that moves between a node and a Raft group.
-  package static func copyOffset(of topic: String, from source: (Site, GroupDisk?), to target: (Site, GroupDisk?)) throws
-  {
+  package static func copyOffset(
+    of topic: String, from source: (Site, GroupDisk?), to target: (Site, GroupDisk?)
+  ) throws {
     let offset: Int? = try OffsetFolder(of: source.0, on: source.1).stored(topic)
     try OffsetFolder(of: target.0, on: target.1).open(topic, syncs: true).store(offset ?? -1)
   }
