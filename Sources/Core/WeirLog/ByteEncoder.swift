@@ -9,6 +9,11 @@ package struct ByteEncoder {
   package mutating func reserveCapacity(_ count: Int) { bytes.reserveCapacity(count) }
   package mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
 
+  // Other modules would call the generic code, which looks up its types for each number.
+  @_specialize(where Number == UInt8)
+  @_specialize(where Number == UInt32)
+  @_specialize(where Number == UInt64)
+  @_specialize(where Number == Int64)
   package mutating func add<Number: FixedWidthInteger>(_ number: Number) {
     withUnsafeBytes(of: number.littleEndian) { bytes.append(contentsOf: $0) }
   }
@@ -51,6 +56,10 @@ package struct ByteDecoder {
   /// All remaining bytes.
   package mutating func rest() throws -> UnsafeRawBufferPointer { try run(bytes.count - offset) }
 
+  @_specialize(where Number == UInt8)
+  @_specialize(where Number == UInt32)
+  @_specialize(where Number == UInt64)
+  @_specialize(where Number == Int64)
   package mutating func number<Number: FixedWidthInteger>(_ type: Number.Type = Number.self) throws -> Number {
     Number(littleEndian: try run(MemoryLayout<Number>.size).loadUnaligned(as: Number.self))
   }

@@ -56,6 +56,24 @@ package final class Simulation: @unchecked Sendable {
 
   func wake(_ task: SimulatedTask) { gate.withLock { end(&task.wait) } }
 
+  /// Gives the wait of a task another end.
+  func move(_ task: SimulatedTask, to time: Int64) {
+    gate.withLock { task.wait?.time = max(time, monotonicNanoseconds()) }
+  }
+
+  /// Lets the running task keep its turn until a time, if no other one is due before.
+  func advance(to time: Int64, by task: SimulatedTask, ignoring sleeper: SimulatedTask?) -> Bool {
+    gate.lock()
+    defer { gate.unlock() }
+    guard running === task else { return false }
+    guard time > monotonicNanoseconds() else { return true }
+    for other in tasks where other !== sleeper {
+      if other.wait?.time ?? .max < time || other.isDue, !other.isSuspended { return false }
+    }
+    elapsed.store(time, ordering: .releasing)
+    return true
+  }
+
   /// Ends a wait now.
   private func end(_ wait: inout Wait?) {
     let now = monotonicNanoseconds()

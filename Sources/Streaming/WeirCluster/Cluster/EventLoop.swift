@@ -4,12 +4,28 @@ import WeirRaft
 /// The events of a cluster in the order of their times, one after the other.
 ///
 /// They are handled on a thread of their own. In simulated time that thread has its turn when all scripts wait. A
-/// script acts between two events.
+/// script acts between two events. There, a script that waits for a commit handles the light events itself, in the same
+/// order, because a switch of threads takes longer than such an event.
 final class EventLoop: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
+  private struct Event: MinHeapElement {
+    let time: Int64
+    let order: Int
+    /// Whether it ends no node, and so may run on the thread of a script.
+    let isLight: Bool
+    let action: () -> Void
+
+    func precedes(_ other: Event) -> Bool { time < other.time || time == other.time && order < other.order }
+  }
+
   private let monitor = Monitor()
   let host: Host
-  private var queue = EventQueue<() -> Void>()
+  private var queue = MinHeap<Event>()
+  private var addedCount = 0
+  /// Nil in real time.
+  private let standIn: StandIn?
+  /// Whether a script that waits for a commit handles the present event.
+  private(set) var isRunByWriter = false
   /// When the cluster was made, on the monotonic clock of the host.
   private let start: Int64
   /// Nanoseconds since then.
@@ -19,7 +35,8 @@ final class EventLoop: @unchecked Sendable {
   private var stop: Int?
   /// Stands for all that has happened so far.
   private(set) var digest: UInt64 = 0
-  private let trace = SimulationTrace()
+  /// The last lines, whose texts are made when they are asked for.
+  private var trace: [(time: Int64, text: () -> String)] = []
   let timeline = ClusterTimeline()
   private var thread: (any RunningThread)?
   private var isClosed = false
@@ -28,6 +45,7 @@ final class EventLoop: @unchecked Sendable {
 
   init(on host: Host) {
     self.host = host
+    standIn = host.isSimulated ? StandIn() : nil
     start = host.clock.monotonicNanoseconds()
   }
 
@@ -51,11 +69,11 @@ final class EventLoop: @unchecked Sendable {
   func close() {
     locked {
       isClosed = true
-      monitor.wakeAll()
+      wakeAll()
     }
     thread?.join()
     thread = nil
-    queue = EventQueue()
+    queue = MinHeap()
   }
 
   private func run() { Self.held.withValue(self, handleEvents) }
@@ -63,8 +81,13 @@ final class EventLoop: @unchecked Sendable {
   private func handleEvents() {
     monitor.withLock {
       while !isClosed {
-        if let next = queue.nextTime, eventCount != stop {
-          if next <= now { handleNext() } else { monitor.wait(until: Deadline(after: next - now)) }
+        let next = dueTime
+        if next <= now {
+          handleNext()
+        } else if let standIn {
+          standIn.sleep(in: monitor, until: start.clampedSum(next))
+        } else if next < .max {
+          monitor.wait(until: Deadline(after: next - now))
         } else {
           monitor.wait()
         }
@@ -72,18 +95,49 @@ final class EventLoop: @unchecked Sendable {
     }
   }
 
+  /// The time of the next event that may take place; `Int64.max` for none.
+  private var dueTime: Int64 { eventCount == stop ? .max : queue.first?.time ?? .max }
+
   private func handleNext() {
-    guard let event = queue.next() else { return }
+    guard let event = queue.popFirst() else { return }
     time = event.time
     eventCount += 1
-    event.kind()
+    event.action()
     if hasNews || eventCount == stop { monitor.wakeAll() }
     hasNews = false
   }
 
+  /// Wakes the scripts, and the thread when its next event is due.
+  private func wakeAll() {
+    monitor.wakeAll()
+    setAlarm()
+  }
+
+  private func setAlarm() { standIn?.move(to: isClosed ? 0 : start.clampedSum(dueTime)) }
+
+  /// The time of the next event, if a script may handle it.
+  private var lightTime: Int64? { standIn != nil && !isClosed && queue.first?.isLight == true ? dueTime : nil }
+
+  /// Handles the next event on the task of a script.
+  /// - Returns: false if another task is due before it.
+  private func handleNextHere(at moment: Int64) -> Bool {
+    guard let standIn, standIn.skip(to: start.clampedSum(moment)) else { return false }
+    isRunByWriter = true
+    standIn.acting {
+      Self.held.value = self
+      handleNext()
+      Self.held.value = nil
+    }
+    isRunByWriter = false
+    return true
+  }
+
   // MARK: Called by events, and within `perform`
 
-  func add(at moment: Int64, _ event: @escaping () -> Void) { queue.add(event, at: moment) }
+  func add(at moment: Int64, isLight: Bool = false, _ event: @escaping () -> Void) {
+    addedCount += 1
+    queue.insert(Event(time: moment, order: addedCount, isLight: isLight, action: event))
+  }
 
   /// An event beyond the range of the clock never takes place.
   func add(after nanoseconds: Int64, _ event: @escaping () -> Void) { add(at: time.clampedSum(nanoseconds), event) }
@@ -91,10 +145,16 @@ final class EventLoop: @unchecked Sendable {
   /// Lets scripts look whether what they wait for has happened.
   func announce() { hasNews = true }
 
-  func note(_ text: String) {
-    digest = Digest.of(Array(text.utf8), behind: Digest.mix(digest, UInt64(bitPattern: time)))
-    trace.add("\(SimulatedTime(time)) \(text)")
+  func note(_ text: String) { note(Digest.of(Array(text.utf8), behind: 0)) { text } }
+
+  /// - Parameter summary: stands for the line in the digest.
+  func note(_ summary: UInt64, _ text: @escaping () -> String) {
+    digest = Digest.mix(Digest.mix(digest, UInt64(bitPattern: time)), summary)
+    if trace.count == Self.linesMax { trace.removeFirst(Self.linesMax / 2) }
+    trace.append((time, text))
   }
+
+  private static let linesMax = 10_000
 
   // MARK: Called by scripts
 
@@ -107,26 +167,43 @@ final class EventLoop: @unchecked Sendable {
     if Self.held.value === self { return try body() }
     return try locked {
       time = max(time, now)
-      defer { monitor.wakeAll() }
+      defer { wakeAll() }
       return try Self.held.withValue(self) { try StopFlag.watching(nil, body) }
     }
   }
 
   /// Waits until `body` gives a value, which it is asked for after each announcement and from time to time.
-  /// - Parameter nanoseconds: how long, at most.
+  /// - Parameters:
+  ///   - nanoseconds: how long, at most.
+  ///   - handlesEvents: whether the task holds no lock that an event needs, and so may handle the light ones.
   /// - Returns: nil when the time is over.
   /// - Throws: `.interrupted`, and what `body` throws.
-  func wait<Value>(for purpose: String, atMost nanoseconds: Int64, _ body: () throws -> Value?) throws -> Value? {
-    assert(Self.held.value !== self, "a task that holds the event loop waits for \(purpose)")
-    let deadline = Deadline(after: nanoseconds)
+  func wait<Value>(
+    for purpose: @autoclosure () -> String, atMost nanoseconds: Int64, handlesEvents: Bool = false,
+    _ body: () throws -> Value?
+  ) throws -> Value? {
+    assert(Self.held.value !== self, "a task that holds the event loop waits for \(purpose())")
+    let end = now.clampedSum(nanoseconds)
     return try locked {
+      defer { setAlarm() }
       while true {
         if let value = try body() { return value }
-        if deadline.isOver { return nil }
-        try Interruption.explaining { () throws(WaitFailure) in
-          try monitor.waitInterruptibly(for: purpose, until: min(deadline, Deadline(after: Self.lookInterval)))
-        }
+        if now >= end { return nil }
+        try awaitEvent(for: purpose, before: end, handlesEvents: handlesEvents)
       }
+    }
+  }
+
+  private func awaitEvent(for purpose: () -> String, before end: Int64, handlesEvents: Bool) throws {
+    var pause = min(end - now, Self.lookInterval)
+    if handlesEvents, let next = lightTime, next < end {
+      if handleNextHere(at: next) { return }
+      // It wakes just before the thread would. Two tasks that did not pause would wait for each other for ever.
+      if next - 1 > now { pause = min(pause, next - 1 - now) }
+    }
+    setAlarm()
+    try Interruption.explaining { () throws(WaitFailure) in
+      try monitor.waitInterruptibly(for: purpose(), until: Deadline(after: pause))
     }
   }
 
@@ -138,20 +215,22 @@ final class EventLoop: @unchecked Sendable {
     let end = locked {
       let end = eventCount + count
       stop = end
-      monitor.wakeAll()
+      wakeAll()
       return end
     }
     defer {
       locked {
         stop = nil
-        monitor.wakeAll()
+        wakeAll()
       }
     }
     _ = try wait(for: "the next event", atMost: .max) {
-      eventCount == end || (queue.nextTime ?? .max) == .max ? true : nil
+      eventCount == end || dueTime == .max ? true : nil
     }
   }
 
   /// The last lines of the trace.
-  func lastLines(_ count: Int) -> [String] { locked { Array(trace.lines.suffix(count)) } }
+  func lastLines(_ count: Int) -> [String] {
+    locked { trace.suffix(count).map { "\(SimulatedTime($0.time)) \($0.text())" } }
+  }
 }

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirLog
 import WeirRaft
 import WeirRuntime
 import WeirStreams
@@ -71,6 +72,10 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   private(set) var leading: NodeSet = []
   /// The nodes that stop after the current event. Their files must not change any more.
   private(set) var failing: NodeSet = []
+  /// The last small commands that a replica has applied.
+  private var decoded: [(index: LogIndex, bytes: [UInt8], command: GroupCommand)] = []
+  private static let decodedMax = 4
+  private static let decodedBytesMax = 1 << 20
   private var lastTicket = 0
   /// Of tickets for which a script waits; nil before there is one.
   private var answers: [Int: Answer?] = [:]
@@ -288,6 +293,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     postponed[id] = []
     leading.remove(id)
     graphs.endTenure(of: id)
+    callListeners(on: id)
     failing.remove(id)
     withdrawPublications { $0.node == id }
     var group = self
@@ -325,10 +331,16 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
 
   func schedule(_ event: ServerEvent, at moment: Int64) {
     if moment == .max { return postpone(event) }
-    loop.add(at: moment) { [unowned self] in
+    loop.add(at: moment, isLight: isLight(event)) { [unowned self] in
       var group = self
       group.handle(event)
     }
+  }
+
+  /// A write to a disk with faults may end its node.
+  private func isLight(_ event: ServerEvent) -> Bool {
+    guard case .written(let id, _) = event else { return true }
+    return servers[id].disk.errors == nil && servers[id].disk.freeBytes == nil
   }
 
   /// Keeps an event for a server that stands still.
@@ -351,10 +363,29 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// The trace of a served cluster leaves out the messages, which would cost more than the appends.
   func note(_ text: @autoclosure () -> String) { if !isServed { loop.note("group \(id): \(text())") } }
 
+  /// The text of the usual messages is made only on demand, because it would cost more than they do.
+  func note(_ message: RaftMessage, isCut: Bool) {
+    guard !isServed else { return }
+    let link: Int = (message.from << 8 | message.to) << 1 | (isCut ? 1 : 0)
+    var summary = Digest.mix(Digest.mix(UInt64(id), UInt64(message.term)), UInt64(link))
+    // A line that waits keeps its entries in memory.
+    if case .appendEntries(let request) = message.body, request.entries.reduce(0, { $0 + $1.byteCount }) < 512 {
+      summary = Digest.mix(Digest.mix(summary, UInt64(request.previousIndex)), UInt64(request.entries.count))
+    } else if case .appendReply(let reply) = message.body, case .accepted(let index) = reply.outcome {
+      summary = Digest.mix(summary, UInt64(index))
+    } else {
+      return note(line(for: message, isCut: isCut))
+    }
+    loop.note(summary) { [unowned self] in "group \(id): \(line(for: message, isCut: isCut))" }
+  }
+
   /// Stops a node after a failed write. It gets the error of a real disk, and nil for an injected fault.
   var stopNode: ((NodeID, KernelError?) -> Void)?
 
-  func stopAfterDiskError(_ id: NodeID) { stop(id, after: nil) }
+  /// The fault may be younger than the write, whose event is then a light one.
+  func stopAfterDiskError(_ id: NodeID) {
+    if loop.isRunByWriter { reportDiskError(nil, on: id) } else { stop(id, after: nil) }
+  }
 
   private func stop(_ id: NodeID, after error: KernelError?) {
     loop.note("the disk of \(nodes[id].alias) has refused a write")
@@ -439,8 +470,21 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     }
     answerCalls(on: id, index, entry.term, outcome)
     graphs.didApply(index, on: id)
-    for listener in listeners[id] { loop.add(at: time, listener.action) }
-    listeners[id] = []
+    callListeners(on: id)
+  }
+
+  private func callListeners(on id: NodeID) {
+    for listener in listeners[id] { loop.add(at: time, isLight: true, listener.action) }
+    listeners[id].removeAll(keepingCapacity: true)
+  }
+
+  /// Decodes an entry once for all replicas.
+  func command(_ bytes: [UInt8], at index: LogIndex) throws -> GroupCommand {
+    if let known = decoded.last(where: { $0.index == index }), known.bytes == bytes { return known.command }
+    let command = try GroupCommand(bytes, at: FilePlace("entry \(index)"))
+    if decoded.count == Self.decodedMax { decoded.removeFirst() }
+    if bytes.count <= Self.decodedBytesMax { decoded.append((index, bytes, command)) }
+    return command
   }
 
   /// Whether an entry has had the same outcome on the servers that applied it before.
@@ -456,11 +500,12 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     return digests[position] == digest
   }
 
-  /// Calls `action` once: when a node has applied its next entry, or at `end`.
-  func whenApplied(on node: NodeID, before end: Int64, _ action: @escaping () -> Void) {
+  /// Calls `action` once: when a node has applied its next entry or has lost the lead, or at `end`.
+  func whenApplied(on node: NodeID, before end: Int64?, _ action: @escaping () -> Void) {
     let ticket = makeTicket()
     listeners[node].append((ticket, action))
-    loop.add(at: end) { [unowned self] in
+    guard let end else { return }
+    loop.add(at: end, isLight: true) { [unowned self] in
       guard let place = listeners[node].firstIndex(where: { $0.ticket == ticket }) else { return }
       listeners[node].remove(at: place).action()
     }
@@ -500,6 +545,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     guard leads != leading.contains(id) else { return }
     if leads { leading.insert(id) } else { leading.remove(id) }
     if !leads { withdrawPublications { $0.node == id } }
+    if !leads { callListeners(on: id) }
     if isServed { loop.announce() }
     didChangeRole(of: id)
     graphs.didChangeRole(of: id)
@@ -564,6 +610,9 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
       return ticket
     }
     defer { loop.perform { answers[ticket] = nil } }
-    return try loop.wait(for: "raft group \(id)", atMost: nanoseconds) { answers[ticket] ?? nil }
+    // A statement holds the lock of an MVCC table until its commit.
+    return try loop.wait(for: "raft group \(id)", atMost: nanoseconds, handlesEvents: content == .streamTables) {
+      answers[ticket] ?? nil
+    }
   }
 }

@@ -66,7 +66,7 @@ struct TableMachine: StateMachine {
 
   mutating func apply(_ command: [UInt8], at index: LogIndex, time: Int64) -> [UInt8] {
     let result: CommandResult
-    do { result = try apply(try GroupCommand(command, at: FilePlace("entry \(index)")), at: index) } catch {
+    do { result = try apply(try group.command(command, at: index), at: index) } catch {
       // A replica on which something else happens is found by its digest.
       result = .refused(ScriptError(error, at: .none).text)
     }

@@ -8,7 +8,7 @@ import WeirTables
 ///
 /// The subscriber asks for the rows from an offset on. The publisher answers when it has some, or after a while that
 /// there are none. Where no answer comes, the subscriber asks again, or another node. The offset is the subscriber's,
-/// so no change of publishers loses or repeats a row.
+/// so no change of publishers loses or repeats a row. A subscriber on the leader reads its own replica instead.
 final class StreamFeed: RemoteStream, @unchecked Sendable {
   // Unchecked: what changes does so under the monitor of the event loop.
   private enum Answer {
@@ -48,6 +48,11 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   private var didFail: (@Sendable (KernelError) -> Void)?
   /// Counts the questions. An answer to an earlier one comes too late.
   private var question = 0
+  /// When it has last read its own replica, and whether it has put that off since.
+  private var lastLook: Int64 = 0
+  private var isGathering = false
+  /// False while the queue of a subscription is full.
+  private var hasRoom = true
   /// Questions without an answer since the last one.
   private var failures = 0
   /// A node that did not answer. Others may still call it the leader, so it is not asked again before this time.
@@ -156,12 +161,47 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   private func ask() {
     guard isActive else { return }
     question += 1
+    if let group = ownGroup { return awaitReplica(of: group) }
     let (question, server, offset) = (question, server, nextOffset)
     cluster.send(from: subscriber, to: server) { [self] in serve(question, from: offset, on: server, since: loop.time) }
     loop.add(after: heartbeat * 3) { [weak self] in
       if let self, question == self.question { lookElsewhere(nil) }
     }
   }
+
+  /// The group whose leader is the subscriber's node; nil where the rows come in messages.
+  private var ownGroup: ReplicationGroup? {
+    guard server == subscriber, case .group(let group) = source, group.leading.contains(server) else { return nil }
+    return group
+  }
+
+  private func awaitReplica(of group: ReplicationGroup) {
+    let look = { [weak self, question] in if let self, question == self.question { lookAtReplica() } }
+    if group.machine(of: server).table(name)?.table.endOffset == nextOffset {
+      group.whenApplied(on: server, before: nil, look)
+    } else {
+      loop.add(at: loop.time, isLight: true, look)
+    }
+  }
+
+  /// While a script appends one row after another, they are taken together: at its last row, or after a heartbeat.
+  private func lookAtReplica() {
+    guard isActive else { return }
+    guard loop.isRunByWriter, let group = ownGroup, loop.time - lastLook < heartbeat else { return readReplica() }
+    let look = { [weak self, question] in if let self, question == self.question { lookAtReplica() } }
+    group.whenApplied(on: server, before: nil, look)
+    // The write may fail.
+    if !exchange(&isGathering, with: true) { loop.add(at: lastLook + heartbeat, isLight: true, look) }
+  }
+
+  private func readReplica() {
+    lastLook = loop.time
+    isGathering = false
+    guard ownGroup != nil, let answer = answer(from: nextOffset, on: server) else { return ask() }
+    receive(answer, to: question)
+  }
+
+  func fetch() { loop.perform { if isActive, hasRoom, ownGroup != nil { readReplica() } } }
 
   private func receive(_ answer: Answer, to question: Int) {
     guard isActive, question == self.question else { return }
@@ -191,7 +231,8 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   }
 
   private func ask(when hasRoom: @escaping () -> Bool) {
-    guard isActive, !hasRoom() else { return ask() }
+    self.hasRoom = hasRoom()
+    guard isActive, !self.hasRoom else { return ask() }
     question += 1
     loop.add(after: Self.roomInterval) { [weak self] in self?.ask(when: hasRoom) }
   }

@@ -32,6 +32,8 @@ package protocol SimulatedGroup {
   func name(of id: NodeID) -> String
   /// - Parameter text: a line of the trace; evaluated only when there is a trace.
   func note(_ text: @autoclosure () -> String)
+  /// Adds a message that is sent to the trace.
+  func note(_ message: RaftMessage, isCut: Bool)
 
   // The state machines.
   func appliedIndex(of id: NodeID) -> LogIndex
@@ -58,6 +60,12 @@ extension SimulatedGroup {
   package mutating func write(_ write: RaftWrite, of id: NodeID, then event: ServerEvent) -> Bool { false }
   package mutating func stopAfterDiskError(_ id: NodeID) { crash(id) }
   package func name(of id: NodeID) -> String { "\(id)" }
+  package func note(_ message: RaftMessage, isCut: Bool) { note(line(for: message, isCut: isCut)) }
+
+  package func line(for message: RaftMessage, isCut: Bool) -> String {
+    "\(name(of: message.from)) -> \(name(of: message.to)) term \(message.term): \(message.body)"
+      + (isCut ? " (cut)" : "")
+  }
 
   package mutating func handle(_ event: ServerEvent) {
     switch event {
@@ -194,10 +202,9 @@ extension SimulatedGroup {
 
   private mutating func send(_ message: RaftMessage) {
     if message.to >= servers.count { return }
-    note(
-      "\(name(of: message.from)) -> \(name(of: message.to)) term \(message.term): \(message.body)"
-        + (network.reaches(message.from, message.to) ? "" : " (cut)"))
-    guard network.reaches(message.from, message.to), !network.takesOut(message) else { return }
+    let isCut = !network.reaches(message.from, message.to)
+    note(message, isCut: isCut)
+    guard !isCut, !network.takesOut(message) else { return }
     repeat {
       guard let delay = network.delay(from: message.from, to: message.to, at: time) else { return }
       schedule(.deliver(message: network.keep(message)), at: time + delay)

@@ -116,6 +116,8 @@ package protocol RemoteStream: AnyObject, Sendable {
   /// - Parameter didFail: called on any thread when no more can come.
   func begin(didFail: @escaping @Sendable (KernelError) -> Void)
   func end()
+  /// Brings the rows that a leader on the subscriber's own site has applied. It may wait for the cluster.
+  func fetch()
 }
 
 extension Table {

@@ -54,6 +54,8 @@ extension StreamHub {
     guard StreamWorker.current.value == nil, !monitor.withLock({ lanes.contains(where: \.isThisTask) }) else {
       throw KernelError.value("a handler cannot wait for the rows of subscriptions")
     }
+    let remotes = monitor.withLock { site?.network == nil ? [] : subscriptions.compactMap(\.remote) }
+    for remote in remotes { remote.fetch() }
     if topic == nil { advanceReplays(isFlushing: true) }
     retryWaitingRows()
     if isSynchronous { deliverHere(isFlushing: true, givesUp: givesUp) }
