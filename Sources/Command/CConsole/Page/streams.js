@@ -259,7 +259,7 @@ export class Streams {
       {
         subscription: detail === "client" ? "client" : kind,
         stream: detail === "ready" ? kind : `${detail} stream`,
-        graph: `${detail} graph`,
+        graph: node.node ? `${detail} graph on ${node.node}` : `${detail} graph`,
         source: `${detail} source`,
         sink: `${detail} sink`,
       }[kind] ?? detail;
