@@ -14,7 +14,7 @@ from running import Mismatch
 
 HISTORIES = 3
 OPERATIONS = {"feed": 6, "checkpoint": 2, "pause": 1.5, "change": 2, "resend": 1.5, "repeat": 0.5, "compact": 0.7}
-OPERATIONS |= {"recreate": 0.4, "move": 0.5, "nemesis": 0.4}
+OPERATIONS |= {"recreate": 0.4, "move": 1.5, "nemesis": 0.4}
 FAULTS = {"crash": 4, "stop": 1, "transfer": 3, "cut_off": 2, "freeze": 2, "power": 1}
 FEATURES = {"database": 1, "function": 1, "windows": 1, "parallel": 1, "variables": 1, "failures": 1, "declared": 1}
 NODES = ["NODE1", "NODE2", "NODE3"]
@@ -236,7 +236,7 @@ class FollowingHistory:
         """The graph stays on one node for a while, and then follows its group again."""
         if self.is_strict or self.failure_count != 0 or "declared" in self.features:
             return False
-        node = chance.choice(NODES)
+        node = chance.choice([self.leader(), *NODES])
         self.on(node, 'stopStreamGraph("sums")\n' + self.graph('{"raftGroup": 0}'))
         self.run(self.append(chance))
         self.on(node, 'stopStreamGraph("sums")\n' + self.graph())

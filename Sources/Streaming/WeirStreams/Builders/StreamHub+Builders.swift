@@ -101,7 +101,9 @@ extension StreamHub {
   }
 
   package func forgetOffset(of topic: String, on disk: GroupDisk?) throws {
-    guard let disk else { return _ = try removeOffset(of: topic) }
+    // A graph that has moved to its group has the same topics on the leader, and their offsets on the group's disk.
+    let hasMoved: Bool = monitor.withLock { topics[topic]?.pipelineNode.owner?.disk != nil }
+    guard disk != nil || hasMoved else { return _ = try removeOffset(of: topic) }
     _ = try offsets(on: disk).remove(topic)
   }
 
