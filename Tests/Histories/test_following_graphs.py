@@ -284,6 +284,7 @@ class FollowingHistory:
         # A change of the leader is no fault of the graph.
         expected = ("sums has changed", "the handler of") if "failures" in self.features else ("sums has changed",)
         notices = [line for line in self.process.notices().splitlines() if line.startswith("weir:")]
+        self.compare("losses", [line for line in notices if line.endswith(" lost")], [])
         self.compare("notices", [line for line in notices if not any(word in line for word in expected)], [])
 
 

@@ -97,6 +97,9 @@ def test_members_pass_changes_on_with_the_privileges_of_the_caller(cluster: Clus
         for script in [graph, *reads, *(f'{name}("sums")' for name in changes), 'dropOrcaStreamTable("totals")']:
             with pytest.raises(RuntimeError, match="NoPrivilege|Not granted|orca_graph.sums uses it"):
                 connect("bob", node).run(script)
+    assert [len(connect(user, "wire").run("getOrcaStreamTableMeta()")) for user in ["ann", "bob"]] == [3, 0]
+    with pytest.raises(RuntimeError, match="Not granted"):
+        connect("bob", "wire").run('haAppend("orca_table.ticks", table([9l] as id, [9l] as v))')
     ann = connect("ann", next(node for node in [follower, other] if node != cluster.leader()))
     ann.run('stopStreamGraph("sums")\n' + graph.replace("rows.v < 0", "rows.v < -9"))
     assert ann.run('resendOrcaFailedRows("sums")')["taken"] == 1

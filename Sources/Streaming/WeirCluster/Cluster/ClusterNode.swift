@@ -38,6 +38,8 @@ final class ClusterNode: @unchecked Sendable {
 
   private struct State {
     var life: Life?
+    /// The databases, which all nodes share. They stay open, because a table of a former life may hold their lock.
+    var databases: (any Sendable)?
     var isPaused = false
     /// The unread failures of handlers in the lives that have ended.
     var failures: [ScriptError] = []
@@ -202,7 +204,11 @@ final class ClusterNode: @unchecked Sendable {
   func takeLife() -> Life? {
     life?.gate?.close()
     isPaused = false
-    return state.withLock { $0.life.take() }
+    let databases = life?.site.databases
+    return state.withLock { own in
+      if let databases { own.databases = databases }
+      return own.life.take()
+    }
   }
 
   var isReachable: Bool { life != nil && !isPaused }

@@ -95,7 +95,7 @@ extension ClusterCatalog {
   private static func append(_ call: borrowing Call) throws -> Int {
     let cluster = try call.cluster()
     let name = try call.string(0)
-    try call.session.shared.require(.insert, to: name)
+    try AccessGate.require(.insert, to: call.session.securedTable(name))
     try TableTransaction.requireNoStrictOne(toChange: "a replicated table")
     let found = cluster.loop.perform {
       cluster.groups.lazy.compactMap { group in group.table(name).map { (group: group, id: $0.id, table: $0.table) } }

@@ -47,6 +47,10 @@ final class GroupGraphs: GraphGroup, @unchecked Sendable {
 
   func tableNumber(_ name: String) -> Int? { loop.perform { group?.table(name)?.id } }
 
+  func owner(ofTable name: String, at site: Site) -> String? {
+    loop.perform { group?.latestReplica.flatMap { group?.machine(of: $0).parts[name]?.owner } }?.heir(at: site)
+  }
+
   func replica(at site: Site) -> GroupDisk {
     let files: GroupFiles? = loop.perform {
       (node(of: site) ?? group?.latestReplica).flatMap { group?.machine(of: $0).graphFiles }

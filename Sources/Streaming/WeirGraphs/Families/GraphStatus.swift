@@ -47,7 +47,7 @@ extension GraphCatalog {
       let graphs: [GraphEntry] = try board.visible(at: session.site)
       var rows: [(name: String, record: GraphTableRecord?)] = []
       for name in names {
-        guard try session.isAdministrator || AccessGate.permits(.describe, to: session.shared.secured(name)) else {
+        guard try session.isAdministrator || AccessGate.permits(.describe, to: session.securedTable(name)) else {
           continue
         }
         do {

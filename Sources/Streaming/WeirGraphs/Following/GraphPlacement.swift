@@ -93,6 +93,10 @@ final class GraphPlacement {
     survey.add(value.cell)
     var names: Set<String> = survey.names
     if survey.builtins.contains("objByName") { names.formUnion(survey.strings) }
+    if !survey.builtins.isDisjoint(with: ["runSQL", "runScript", "parseExpr"]) {
+      names.formUnion(survey.strings.flatMap(Self.words))
+    }
+    if let name = try localTable(in: survey, beside: group) { return "the table \(name)" }
     let partial: PartialFunction? = value.cell.function as? PartialFunction
     let bound: [EmbeddedValue] = partial?.boundValues() ?? []
     for object in survey.targets + bound + [value] {
@@ -101,6 +105,7 @@ final class GraphPlacement {
     if let name = names.sorted().first(where: { session.shared.names.contains($0) && group.tableNumber($0) == nil }) {
       return "the shared object `\(name)`"
     }
+    if (bound + [value]).contains(where: { $0.cell.dictionary?.isSynchronized == true }) { return "a `syncDict`" }
     let targets: [EmbeddedValue] = survey.targets.filter { $0.cell.table == nil && $0.cell.databaseTable == nil }
     if !targets.isEmpty || survey.builtins.contains("getStreamEngine") { return "an engine or a table" }
     // A stored graph would write to a copy.
@@ -111,6 +116,21 @@ final class GraphPlacement {
       }
     }
     return isCopied ? "a table or a variable" : nil
+  }
+
+  /// A table of graphs that the code names, as `orca_table.t` or in `appendOrcaStreamTable("t", …)` and its kin.
+  private func localTable(in survey: CodeSurvey, beside group: any GraphGroup) throws -> String? {
+    let texts: [String] = survey.definitions.map(\.text) + survey.strings
+    let words: [String] = texts.flatMap(Self.words)
+    var names: Set<String> = Set(zip(words, words.dropFirst()).filter { $0.0 == GraphHooks.tableSchema }.map(\.1))
+    if survey.builtins.contains(where: { $0.hasSuffix("OrcaStreamTable") }) { names.formUnion(survey.strings) }
+    return try GraphTables.names(at: session.site).first {
+      names.contains(Self.words($0).last ?? "") && group.tableNumber($0) == nil
+    }
+  }
+
+  private static func words(_ text: String) -> [String] {
+    text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init)
   }
 }
 

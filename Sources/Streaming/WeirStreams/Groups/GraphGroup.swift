@@ -1,4 +1,5 @@
 import WeirRuntime
+import WeirTables
 
 /// A Raft group, as the stream graphs that follow its leader need it. Its functions take the monitor of the cluster.
 package protocol GraphGroup: AnyObject, Sendable {
@@ -8,6 +9,8 @@ package protocol GraphGroup: AnyObject, Sendable {
   func hasMember(_ site: Site) -> Bool
   /// The number of a replicated stream table; nil if the group has none of this name.
   func tableNumber(_ name: String) -> Int?
+  /// The owner of a replicated table of graphs; nil if the group knows none.
+  func owner(ofTable name: String, at site: Site) -> String?
 
   /// The disk of the present term; nil unless the site reaches its leader.
   func leadingDisk(seenFrom site: Site) -> GroupDisk?
@@ -42,6 +45,16 @@ package struct GraphKeeper: Sendable {
   package init(sessions: SessionFactory, work: @escaping Work) {
     self.sessions = sessions
     self.work = work
+  }
+}
+
+extension SessionContext {
+  /// A shared table with its owner, also on the controller of a cluster, which has no replica of it.
+  package func securedTable(_ name: String) -> SecuredObject {
+    var object: SecuredObject = shared.secured(name)
+    guard object.sharer == nil, GraphHooks.isTableName(name) else { return object }
+    for group in site.graphGroups { object.sharer = object.sharer ?? group.owner(ofTable: name, at: site) }
+    return object
   }
 }
 

@@ -413,7 +413,12 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       lostCount = lostCount ?? queuedRowCount + subscription.unhandledRowCount()
       subscription.runner.cancellation.request()
     }
-    defer { if let lostCount { notifyStop(of: "the handler of \(subscription.topic)", lostCount: lostCount) } }
+    defer {
+      // The next leader takes the rows of a fenced graph.
+      if let lostCount, subscription.pipelineNode.owner?.isFenced != true {
+        notifyStop(of: "the handler of \(subscription.topic)", lostCount: lostCount)
+      }
+    }
     do {
       try wait(looksAtClock: true) {
         guard let server = subscription.server, server !== StreamWorker.current.value else { return true }
