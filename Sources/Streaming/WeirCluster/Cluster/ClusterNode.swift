@@ -204,7 +204,7 @@ final class ClusterNode: @unchecked Sendable {
   func takeLife() -> Life? {
     life?.gate?.close()
     isPaused = false
-    let databases = life?.site.databases
+    let databases = life.flatMap { $0.site.settings.databaseDisk == nil ? nil : $0.site.databases }
     return state.withLock { own in
       if let databases { own.databases = databases }
       return own.life.take()

@@ -61,7 +61,10 @@ extension ReplicationGroup {
     while !end.isOver, let leader = try findLeader(for: node, atMost: settings.electionTimeout * 3) {
       let bytes: [UInt8] = try GroupCommand.once(write, command).encoded()
       switch try propose(.command(session: 0, sequence: 0, bytes), to: leader) {
-      case .applied(let outcome): return try result(of: outcome)
+      case .applied(let outcome):
+        // The script may read its rows next. If the barrier fails, the write has still succeeded.
+        if leader != node { try? readBarrier(on: node, .readIndex, atMost: settings.electionTimeout) }
+        return try result(of: outcome)
       case .refused, .lost: break
       case .read, .unknown, nil:
         isInDoubt = true

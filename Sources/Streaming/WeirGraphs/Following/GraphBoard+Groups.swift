@@ -78,6 +78,17 @@ extension GraphBoard {
     }
   }
 
+  /// The graphs that stay on the running members of a group.
+  static func graphsOfMembers(of group: any GraphGroup, for session: SessionContext) -> [GraphEntry] {
+    guard let network = session.site.network else { return [] }
+    return network.nodeNames.flatMap { node -> [GraphEntry] in
+      guard let site = try? network.makeSession(at: node, for: session, output: SilentOutput())?.site,
+        group.hasMember(site), let board: GraphBoard = site.services.existing()
+      else { return [] }
+      return board.all.filter { !$0.isDestroyed }
+    }
+  }
+
   /// The graph that a name means at a site.
   /// - Throws: as `entry`.
   func visibleEntry(_ name: String, for session: SessionContext) throws -> GraphEntry {
@@ -136,8 +147,7 @@ extension GraphBoard {
     let (session, origin, name) = (call.session, WarningOrigin(call), definition.name)
     let known: GraphEntry? = try visible(at: session.site).first { $0.name == name && !$0.isDestroyed }
     if known != nil || unreadable[name] != nil { _ = try visibleEntry(name, for: session) }
-    let placement: GraphPlacement = try GraphPlacement(
-      of: definition, settings, replacing: known?.group == nil ? known?.record : nil, in: session)
+    let placement: GraphPlacement = try GraphPlacement(of: definition, settings, replacing: known, in: session)
     func submit(to board: GraphBoard, in session: SessionContext) throws {
       try board.submit(placement, settings, in: session, origin)
     }
@@ -155,7 +165,13 @@ extension GraphBoard {
       guard let group = placement.group else { return try submit(to: self, in: session) }
       let own: GraphEntry? = all.first { $0.name == name }
       if own?.run != nil { throw Self.existing(name) }
+      // Before format 11, the record of a replicated table was on a node.
+      let tables: [String] = try folder.names(.table).filter { group.tableNumber($0) != nil }
       try Self.changing([name], on: group, for: session) { board, leader in
+        for table in tables where try !board.folder.knows(table, .table) {
+          let record: GraphTableRecord = try GraphTableRecord.read(folder.path(table, .table), on: folder.disk)
+          try board.folder.write(record.bytes, table, .table)
+        }
         guard own?.isDestroyed == false, !board.all.contains(where: { $0.name == name && !$0.isDestroyed }) else {
           return try submit(to: board, in: leader)
         }
@@ -163,6 +179,7 @@ extension GraphBoard {
         try board.completeMove(of: name, in: leader) { try submit(to: board, in: leader) }
       }
       if own != nil { try erase(name, in: session) }
+      for table in tables { try folder.remove(table, .table) }
     }
   }
 

@@ -17,10 +17,10 @@ final class GraphPlacement {
   private let session: SessionContext
   private let groups: [any GraphGroup]
 
-  /// - Parameter former: the graph of this name on the node, unless that was dropped.
+  /// - Parameter former: the graph of this name, unless that was dropped.
   /// - Throws: `.value` if the settings name a group that it cannot follow.
   init(
-    of given: GraphDefinition, _ settings: GraphSettings, replacing former: GraphRecord?, in session: SessionContext
+    of given: GraphDefinition, _ settings: GraphSettings, replacing former: GraphEntry?, in session: SessionContext
   ) throws {
     definition = given
     self.session = session
@@ -40,11 +40,14 @@ final class GraphPlacement {
   /// The group of the table of a step, also of one that the step has yet to create.
   private func group(of step: GraphStep) throws -> (any GraphGroup)? {
     if let group = groups.first(where: { $0.tableNumber(step.name) != nil }) { return group }
-    return try GraphTables.of(session).exists(step.name, in: session) ? nil : step.raftGroup(in: session)
+    // A node may still have the record of a replicated table that another one has dropped.
+    let record: GraphTableRecord? = try? GraphTables.of(session).record(step.name, at: session.site)
+    let isLeft: Bool = record?.step.method.isReplicated == true
+    return try GraphTables.of(session).exists(step.name, in: session) && !isLeft ? nil : step.raftGroup(in: session)
   }
 
   private func findObstacle(
-    to group: any GraphGroup, _ settings: GraphSettings, _ former: GraphRecord?
+    to group: any GraphGroup, _ settings: GraphSettings, _ known: GraphEntry?
   ) throws -> String? {
     for step in definition.steps {
       guard let name = step.declaredTable, try self.group(of: step) !== group else { continue }
@@ -54,7 +57,14 @@ final class GraphPlacement {
     }
     let hasOffset: Bool = try GraphLayout(definition, in: session).hasGivenOffset
     guard settings.given["enable"] ?? (hasOffset ? 0 : 1) == 1 else { return "it has no checkpoints" }
-    if let former {
+    for other in GraphBoard.graphsOfMembers(of: group, for: session) {
+      if other.name == definition.name {
+        if known?.group == nil, other.node != session.site.alias { return "\(other.node) has a graph of this name" }
+      } else if let name = other.record.definition.engineNames.first(where: definition.engineNames.contains) {
+        return "\(other.node) has the engine \(name)"
+      }
+    }
+    if let former = known?.record, known?.group == nil {
       let folder: GraphFolder = GraphFolder(of: session.site)
       let letters: String? = try DeadLetterTable.ownTable(of: former.name, owner: former.owner.name, folder, session)
       let tables: [String] = former.definition.tables + (letters.map { [$0] } ?? [])

@@ -232,8 +232,10 @@ final class GraphBoard: SiteService, @unchecked Sendable {
     _ given: GraphEntry, replacing former: GraphEntry?, by occasion: GraphStart.Occasion, for caller: SessionContext,
     _ origin: WarningOrigin
   ) throws {
+    // This node may have to run the graphs of its groups.
+    let following: [GraphEntry] = occasion == .submission ? try visible(at: caller.site) : []
     try lock.withLock {
-      for other in present where other.name != given.name {
+      for other in present + following.filter({ $0.group != nil && !$0.isDestroyed }) where other.name != given.name {
         guard let name = other.record.definition.engineNames.first(where: given.record.definition.engineNames.contains)
         else { continue }
         throw KernelError(.name, "the engine \(name) already exists, in \(other.name)")
@@ -371,7 +373,8 @@ final class GraphBoard: SiteService, @unchecked Sendable {
       tables.append(own)
     }
     for table in tables {
-      try requireUnused(table, except: name, beside: try visible(at: session.site))
+      let staying: [GraphEntry] = entry.group.map { Self.graphsOfMembers(of: $0, for: session) } ?? []
+      try requireUnused(table, except: name, beside: try visible(at: session.site) + staying)
       _ = try GraphTables.of(session).checkDrop(of: table, in: session)
     }
     try stop(entry, as: .destroyed, in: session)

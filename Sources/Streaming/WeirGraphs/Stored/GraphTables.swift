@@ -29,7 +29,12 @@ final class GraphTables: SiteService, Sendable {
   /// - Throws: `.name` if there is no such table.
   func table(_ name: String, in session: SessionContext) throws -> EmbeddedValue {
     guard let table = try find(name, in: session) else {
-      throw KernelError(.name, "there is no stream table \(name)", hint: "`getOrcaStreamTableMeta()` lists them")
+      let site: Site = session.site
+      let isElsewhere: Bool = site.graphGroups.contains { $0.tableNumber(name) != nil && !$0.hasMember(site) }
+      let hint: String =
+        isElsewhere
+        ? "the nodes have it: use `haAppend` or `runScriptOnNode`" : "`getOrcaStreamTableMeta()` lists them"
+      throw KernelError(.name, "there is no stream table \(name)", hint: hint)
     }
     return table
   }
