@@ -40,7 +40,7 @@ enum SubscriptionArguments {
     options.handlerText = StreamHub.text(ofHandler: call[Place.handler])
     options.creator = ScriptReading.current.value
     let offset = try offset(call)
-    let isTimeSeries = remote == nil && call.session.shared.value(name) == nil
+    let isTimeSeries = remote == nil && !table.isReplicated && call.session.shared.value(name) == nil
     if isTimeSeries {
       let isWide = try call.session.catalog.wideFeed?(name, call.session) === table
       try checkStart(call, offset: offset, options, isWide: isWide)

@@ -116,6 +116,8 @@ package final class ReplicaFiles: @unchecked Sendable {
   /// - Throws: `.io`
   package func remove() throws {
     files.close()
+    // After a crash, the node applies the log again, and opens whatever is left.
+    try files.remove()
     try onDisk { try host.disk.removeTree(directory) }
   }
 }
