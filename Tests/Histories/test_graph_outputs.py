@@ -140,12 +140,9 @@ def test_a_step_that_inherits_a_name_does_not_take_its_entry() -> None:
 
     with Process() as weir:
         run(weir, f"{graph('')}\nfeed(0, [1], [13]); flushStreaming()")
-        reasons = "exec string(reason) from orca_table.failed order by reason"
-        # A statement waits until the results of the session's earlier rows are written.
-        assert run(weir, reasons) == ["odd", "unlucky"]
         weir.restart(kill=True)
         run(weir, graph(".map(t -> t)"))
-        assert run(weir, reasons) == ["odd", "unlucky"]
+        assert run(weir, "exec string(reason) from orca_table.failed order by reason") == ["odd", "unlucky"]
 
 
 def test_an_entry_that_the_replay_does_not_need_hides_no_later_failure() -> None:

@@ -296,7 +296,7 @@ final class GraphChange {
     offsets[index] = offset
     let route: GraphLayout.Route = new.routes[index]
     let names: [String] =
-      formerRoute(of: index).flatMap { own in formerSubscriptions.first { $0.isOf(own) } }.map {
+      formerRoute(of: index).flatMap { own in formerSubscriptions.first { $0.isOf(old.routes[own]) } }.map {
         [PipelineOwner.journalName($0.table, $0.action, revision: formerRevision)] + $0.formerNames.prefix(7)
       } ?? []
     subscriptions.append(
@@ -304,7 +304,7 @@ final class GraphChange {
   }
 
   /// The former route whose rounds in the journal a route repeats.
-  private func formerRoute(of index: Int) -> GraphLayout.Route? {
+  private func formerRoute(of index: Int) -> Int? {
     let route: GraphLayout.Route = new.routes[index]
     let fed: [GraphLayout.Inlet] = dependents(of: index).compactMap { inlet in
       formerSteps[inlet.step].map { GraphLayout.Inlet(step: $0, side: inlet.side) }
@@ -313,8 +313,21 @@ final class GraphChange {
       old.routes[$0].table.name == route.table.name
         && (old.routes[$0].copyCount != route.copyCount || old.routes[$0].copy == route.copy)
     }
-    let best: Int? = alike.max { formerReach[$0].intersection(fed).count < formerReach[$1].intersection(fed).count }
-    return best.map { old.routes[$0] }
+    return alike.max { formerReach[$0].intersection(fed).count < formerReach[$1].intersection(fed).count }
+  }
+
+  /// Whether a remaining step gets its rows from another subscription. The positions in its outputs count the rounds of
+  /// the former one, so the new graph cannot repeat the journal.
+  var movesSteps: Bool {
+    var served: Set<[Int]> = []
+    for index in new.routes.indices where offsets[index] != nil {
+      guard let route = formerRoute(of: index) else { continue }
+      for inlet in inlets[index] { if let former = formerSteps[inlet.step] { served.insert([route, former]) } }
+    }
+    let kept: Set<Int> = Set(formerSteps.filter { new.steps[$0.key].method.role != .map }.values)
+    return old.routes.indices.contains { route in
+      formerInlets[route].contains { kept.contains($0.step) && !served.contains([route, $0.step]) }
+    }
   }
 
   /// Rows that wait in a buffer reach no step that has stopped reading it.

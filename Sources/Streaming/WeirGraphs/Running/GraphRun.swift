@@ -174,6 +174,20 @@ final class GraphRun: @unchecked Sendable {
     owner?.release()
   }
 
+  /// Waits until the rows of its sources have passed all steps.
+  func flush(in session: SessionContext) throws {
+    let hub: StreamHub = try StreamHub.of(session)
+    // A pass brings the rows through at least one buffer.
+    for _ in 0...subscriptions.count(where: \.isInner) {
+      for own in subscriptions {
+        let end: Int = session.shared.value(own.table)?.table?.endOffset ?? 0
+        try hub.flush(topic: own.topic(at: session.site), before: end)
+      }
+      for merger in mergers.reversed() { merger.drain() }
+      for writer in writers { try writer.drain() }
+    }
+  }
+
   /// Takes a checkpoint. It waits longer for a slow batch than `end`, which cannot save after it has interrupted one.
   func saveBeforeStop(in session: SessionContext) throws {
     guard let anchor else { return }

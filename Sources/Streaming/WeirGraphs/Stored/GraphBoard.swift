@@ -204,8 +204,25 @@ final class GraphBoard: SiteService, @unchecked Sendable {
       }
       var entry: GraphEntry = GraphEntry(record: record)
       if folder.group == nil { entry.author = (Definitions(of: session), SessionFactory(inheriting: session)) }
-      try launch(entry, replacing: former, by: .submission, for: session, origin)
+      do { try launch(entry, replacing: former, by: .submission, for: session, origin) } catch {
+        guard let former, ErrorCause.of(error) == GraphStart.unsavedRoundsCause else { throw error }
+        let finished: GraphEntry = try finishRounds(of: former, for: session, origin)
+        try launch(entry, replacing: finished, by: .submission, for: session, origin)
+      }
     }
+  }
+
+  /// Runs a graph that a crash has ended until it has taken all rows, and ends it with a checkpoint.
+  private func finishRounds(
+    of known: GraphEntry, for session: SessionContext, _ origin: WarningOrigin
+  ) throws -> GraphEntry {
+    session.notify("weir: \(known.name) first finishes the rows of its last run, with its former steps")
+    try start(known, for: session, origin)
+    let running: GraphEntry = try entry(known.name, for: session)
+    let outcome: Result<Void, any Error> = Result { try running.run?.flush(in: session) }
+    try stop(running, as: known.record.wish, in: session)
+    try outcome.get()
+    return try entry(known.name, for: session)
   }
 
   /// Starts a graph that is stopped, failed or destroyed. After an error, a graph that was not destroyed has failed.

@@ -26,6 +26,9 @@ final class GraphStart {
   /// The time for which a starting server waits for the functions of a graph.
   private static let patienceSeconds: Int = 20
 
+  /// The cause of a submission that fails until the former graph has finished the rounds of its journal.
+  static let unsavedRoundsCause: ErrorCause = .refused("unsaved-rounds")
+
   private var entry: GraphEntry
   private var former: GraphEntry?
   /// Whether steps may start without the states that they cannot resume.
@@ -211,10 +214,29 @@ final class GraphStart {
     // The steps may fit the former columns of their tables, which the next attempt tries.
     if !mayAdaptColumns { change.rebuildsStates = false }
     if record.isSaved == isSaved { try change.resume() } else { try change.discardCheckpoint() }
+    if resumes, !allowsLoss, change.movesSteps { try requireNoRounds(after: change.marks) }
     try change.check(allowsLoss: allowsLoss && mayAdaptColumns, origin)
     guard record.isSaved == isSaved else { return nil }
     try change.warnOfOtherSteps(origin)
     return change.keepsAllNames ? nil : change
+  }
+
+  /// - Throws: an error with `unsavedRoundsCause` if the journal has rounds after a checkpoint.
+  private func requireNoRounds(after checkpoint: [Vector]) throws {
+    let marks: GraphMarks = GraphMarks()
+    try marks.decode(checkpoint)
+    let journal: PipelineJournal = try openJournal(after: marks)
+    try journal.close()
+    guard journal.hasRecordedRounds else { return }
+    throw KernelError(
+      .value, "this change of \(entry.name) needs a checkpoint of its last rows",
+      hint: "start the former graph, and stop it", cause: Self.unsavedRoundsCause)
+  }
+
+  private func openJournal(after marks: GraphMarks) throws -> PipelineJournal {
+    try PipelineJournal(
+      of: entry.name, in: folder.journal(of: entry.name), on: folder.group, after: max(marks.round ?? 0, 0),
+      try StreamHub.of(session))
   }
 
   /// Returns the directory of the snapshots; nil without checkpoints. That of a changed graph is a new one.
@@ -345,8 +367,7 @@ final class GraphStart {
     if let continued { try settleEntries(of: continued, readingFrom: stored) }
     try run.saveFirstLedger()
     if isSaved {
-      owner.rounds.journal = try PipelineJournal(
-        of: entry.name, in: folder.journal(of: entry.name), on: folder.group, after: max(run.marks.round ?? 0, 0), hub)
+      owner.rounds.journal = try openJournal(after: run.marks)
       try wiring.dropFormerResults(of: entry.record, from: stored)
       if continued?.hasPositions == false { try warnOfFormerResults(readingFrom: stored, origin) }
     }
