@@ -33,7 +33,7 @@ extension GraphWiring {
       }
       return JournalSource(
         keys: [key(of: own, in: record)] + own.formerNames.map(WriteMark.key), table: table,
-        handler: handlers[index].value, columnCount: try columnCount(index), next: offsets[index])
+        handler: handlers[index].value, columnCount: try columnCount(index), isInner: own.isInner, next: offsets[index])
     }
     var calls: [String: ([UInt8]) throws -> Void] = timerRounds
     calls[DeadLetters.resendingRound] = { [run, session] bytes in

@@ -12,7 +12,7 @@ struct CheckpointRecord {
     var topic: String
     /// The offset of the last row that the states include.
     let handled: Int
-    /// The stored offset at the time of the commit; -1 for none, and `handled` without `persistOffset`.
+    /// The `TopicOffset.version` at the time of the commit, and `handled` without `persistOffset`.
     var stored: Int
   }
 

@@ -12,17 +12,28 @@ package struct JournalSource {
   let table: Table
   let handler: EmbeddedValue
   let columnCount: Int
+  /// Whether the graph writes the table itself, and so computes its missing rows again.
+  let isInner: Bool
   /// The offset of its next row; negative until that is known.
   package var next: Int
   /// Rows from `next` on that have been read already.
   fileprivate var rest: MessageBlock?
 
-  package init(keys: [UInt64], table: Table, handler: EmbeddedValue, columnCount: Int, next: Int) {
+  package init(keys: [UInt64], table: Table, handler: EmbeddedValue, columnCount: Int, isInner: Bool, next: Int) {
     self.keys = keys
     self.table = table
     self.handler = handler
     self.columnCount = columnCount
+    self.isInner = isInner
     self.next = next
+  }
+
+  /// The offsets of a round without those of rows that the table has lost. New rows have got these offsets.
+  fileprivate func retainedOffsets(of round: JournalEntry) -> Range<Int> {
+    guard !isInner, let files = (table.sink as? TablePersistence)?.files, round.round < files.openingTime else {
+      return round.offsets
+    }
+    return round.offsets.clamped(to: 0..<files.firstNewOffset)
   }
 
   /// Returns the rows before an offset that the table still has; nil for none.
@@ -84,8 +95,9 @@ extension GraphRounds {
       var batches: [(source: Int, columns: [Vector])] = []
       for index in sources.indices where start.kind == .rows && sources[index].keys.contains(start.key) {
         let table: Table = sources[index].table
-        if table.endOffset < start.offsets.upperBound { try awaitRows(table, start.offsets.upperBound) }
-        if let columns = try sources[index].take(start.offsets, in: session) { batches.append((index, columns)) }
+        let offsets: Range<Int> = sources[index].retainedOffsets(of: start)
+        if table.endOffset < offsets.upperBound { try awaitRows(table, offsets.upperBound) }
+        if let columns = try sources[index].take(offsets, in: session) { batches.append((index, columns)) }
       }
       try repeatRound(recorded, of: journal, as: anchor) {
         var branches: Branches = Branches()

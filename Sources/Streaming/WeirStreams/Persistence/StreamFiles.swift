@@ -10,6 +10,8 @@ final class StreamFiles: @unchecked Sendable {
   let extremes: PartExtremes = PartExtremes()
   /// The offset of the first row that this process has added, or will add.
   let firstNewOffset: Int
+  /// The time of the opening, in nanoseconds since 1970.
+  let openingTime: Int
   private let host: Host
   private let options: PersistenceOptions
   private let monitor = Monitor()
@@ -57,6 +59,7 @@ final class StreamFiles: @unchecked Sendable {
       return try hasTable && preservesDamage ? DamagedLogCopy.preserving(directory, on: disk, by: open) : open()
     }
     firstNewOffset = log.endOffset
+    openingTime = Int(host.clock.wallNanoseconds())
     positions = try StreamPositions(of: log, on: disk)
   }
 
@@ -176,7 +179,7 @@ final class StreamFiles: @unchecked Sendable {
 
   private func dropOldEntries() throws {
     // On a full disk, retention has to go on. The entries that stay have the positions of their writers.
-    if positions.isDue, lock != nil { try? positions.save(log) }
+    do { if positions.isDue, lock != nil { try positions.save(log) } } catch  where ErrorCause.of(error) == .diskFull {}
     let now = Expiry.removalTime(at: host.clock.wallNanoseconds())
     try log.dropFiles(endedBefore: now - options.retentionNanoseconds)
   }

@@ -153,10 +153,11 @@ final class OffsetFolder: @unchecked Sendable {
   /// Takes the file that a checkpoint names, and gives it the checkpoint's offset unless it was changed or removed.
   func complete(_ offset: CheckpointRecord.Offset) throws {
     let file: String = try adopt(offset.topic)
-    guard try onDisk({ try disk.exists(file) }),
-      try TopicOffset.isLeftToSnapshots(file, on: disk)
-        || offset.stored != offset.handled && TopicOffset.stored(in: file, on: disk) ?? -1 == offset.stored
-    else { return }
+    guard try onDisk({ try disk.exists(file) }) else { return }
+    let version: Int = try TopicOffset.version(in: file, on: disk)
+    guard version == TopicOffset.leftToSnapshots || offset.stored != offset.handled && version == offset.stored else {
+      return
+    }
     try TopicOffset(at: file, on: disk, syncs: true).store(offset.handled)
   }
 
@@ -174,7 +175,7 @@ final class OffsetFolder: @unchecked Sendable {
       }
       guard isBeyond else { continue }
       // Synced before the first new row is, or another crash would make the old offset look valid.
-      try TopicOffset(at: file, on: disk, syncs: true).store(end - 1)
+      try TopicOffset(at: file, on: disk, syncs: true).cut(below: end)
     }
   }
 }

@@ -181,7 +181,7 @@ final class SubscriptionProgress: @unchecked Sendable {
     guard let file = store as? TopicOffset else { return nil }
     return try monitor.withLock {
       try file.sync()
-      return file.offset ?? -1
+      return file.version
     }
   }
 

@@ -31,6 +31,8 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
   /// The disk on which the name of the file has yet to be synced.
   private var unsyncedDisk: (any Disk)?
   private var writeCount: UInt64
+  /// The number in the file; -1 for none. It differs from `offset` after `cut`.
+  private(set) var version: Int
   private(set) var offset: Int?
 
   private static let sectorBytes = 512
@@ -48,6 +50,7 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
     unsyncedDisk = syncs ? nil : disk
     let latest = try TopicOffset.read(path, disk)
     (offset, writeCount, self.syncs) = (TopicOffset.shown(latest?.offset), latest?.writeCount ?? 0, syncs)
+    version = latest?.offset ?? -1
   }
 
   static let fileEnding = ".offset"
@@ -59,11 +62,18 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
   /// snapshot brings the offset back.
   static let leftToSnapshots = -2
 
-  static func isLeftToSnapshots(_ path: String, on disk: any Disk) throws -> Bool {
-    try read(path, disk)?.offset == leftToSnapshots
+  static func version(in path: String, on disk: any Disk) throws -> Int { try read(path, disk)?.offset ?? -1 }
+
+  private static let cutOffsetBits: Int = 47
+
+  private static func shown(_ version: Int?) -> Int? {
+    guard let version, version <= leftToSnapshots else { return version }
+    return version == leftToSnapshots ? nil : (~version & (1 << cutOffsetBits - 1)) - 1
   }
 
-  private static func shown(_ offset: Int?) -> Int? { offset == leftToSnapshots ? nil : offset }
+  /// Lowers the offset, because the table has lost rows. The file gets a negative number with the count of its writes
+  /// above the offset. No earlier checkpoint has seen that number, so none takes the cut for its unfinished commit.
+  func cut(below end: Int) throws { try store(~(Int(writeCount & 0x7FFF | 0x8000) << Self.cutOffsetBits | end)) }
 
   func sync() throws {
     guard !syncs else { return }
@@ -112,5 +122,6 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
       if syncs { try file.sync() }
     }
     self.offset = TopicOffset.shown(offset)
+    version = offset
   }
 }
