@@ -15,6 +15,7 @@ final class ProgramSession {
     self.author = author
     session = SessionFactory.engineHelper(of: author, output: ProgramOutput(author.output))
     session.legacy = author.legacy
+    MetricSessions.collector.value?.all.append(session)
     try session.receive(Definitions(of: author))
   }
 
@@ -40,6 +41,14 @@ final class ProgramSession {
     let value = variable(name, variables)
     return value.isMissing ? nil : try embedded(value, at: span)
   }
+}
+
+/// The sessions that the metrics of new engines get while it is the collector of the task.
+package final class MetricSessions {
+  package static let collector: TaskLocal<MetricSessions> = TaskLocal<MetricSessions>()
+  package var all: [SessionContext] = []
+
+  package init() {}
 }
 
 /// The output of the author, but for trials.

@@ -1,3 +1,4 @@
+import WeirRunning
 import WeirRuntime
 import WeirStorage
 import WeirStreams
@@ -167,7 +168,7 @@ final class GraphWiring {
     self.directory = directory
     try plan.declare(run.variables)
     if isMuted { try muteOutputs() } else { try connectOutputs() }
-    try createSteps()
+    try MetricSessions.collector.withValue(run.owner?.rounds.metricSessions ?? MetricSessions(), createSteps)
   }
 
   private var isMuted: Bool { run.owner?.rounds.isMuted == true }

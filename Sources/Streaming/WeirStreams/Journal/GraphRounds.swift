@@ -22,6 +22,8 @@ package final class GraphRounds: @unchecked Sendable {
   package var mergers: [CopyMerger] = []
   /// Called when a merger holds rows after a round.
   package var didHoldRows: (() -> Void)?
+  /// Each round seeds their random numbers.
+  package let metricSessions: MetricSessions = MetricSessions()
   /// The node that checkpoints are asked of.
   var anchor: PipelineNode?
   /// Guarded by the hub's monitor.
@@ -104,6 +106,7 @@ package final class GraphRounds: @unchecked Sendable {
         throw KernelError(.interrupted, "results of the stream graph are missing until it starts again")
       }
       let round: WriteRound? = isMuted ? WriteRound.muted() : begin()
+      if let round { for (index, session) in metricSessions.all.enumerated() { session.seed(round, UInt64(index)) } }
       do { try Self.current.withValue(self) { try WriteRound.acting(in: round) { try perform(body) } } } catch {
         failure = error
       }
@@ -162,6 +165,7 @@ package final class GraphRounds: @unchecked Sendable {
     for merger in exchange(&mergers, with: []) { merger.close() }
     didHoldRows = nil
     anchor = nil
+    metricSessions.all = []
     endFormerResults()
     return true
   }

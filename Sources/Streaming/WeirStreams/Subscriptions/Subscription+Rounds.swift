@@ -72,7 +72,11 @@ extension PipelineJournal {
 extension SessionContext {
   /// Makes the random numbers of a round the same in a replay.
   package func seedForRound() {
-    guard !hasChosenSeed, let round = WriteRound.ofTask, let step = round.journal?.stepKey else { return }
+    if let round = WriteRound.ofTask, let step = round.journal?.stepKey { seed(round, step) }
+  }
+
+  func seed(_ round: WriteRound, _ step: UInt64) {
+    guard !hasChosenSeed, !round.isMuted else { return }
     random = SeededRandom(seed: round.writer ^ step &+ UInt64(round.number) &* 0x9E37_79B9_7F4A_7C15)
   }
 }
