@@ -95,9 +95,12 @@ final class UnreadableDisk: Disk {
   /// The calls up to the one that fails; negative when none is to fail.
   private let remaining = Atomic(-1)
   private let holdsLocks: Bool
+  /// Called before each write, sync and rename.
+  private let willChange: @Sendable () -> Void
 
   /// - Parameter holdsLocks: false for a process that is to be killed, which ends its locks.
-  init(_ base: MemoryDisk, holdsLocks: Bool = true) {
+  init(_ base: MemoryDisk, holdsLocks: Bool = true, willChange: @escaping @Sendable () -> Void = {}) {
+    self.willChange = willChange
     self.base = base
     self.holdsLocks = holdsLocks
   }
@@ -142,7 +145,10 @@ final class UnreadableDisk: Disk {
 
   func openShared(_ path: String) throws(HostError) -> any OpenFile { try open(path, .existing) }
   func setModified(_ time: Int64, of path: String) throws(HostError) { try base.setModified(time, of: path) }
-  func rename(_ path: String, to target: String) throws(HostError) { try base.rename(path, to: target) }
+  func rename(_ path: String, to target: String) throws(HostError) {
+    willChange()
+    try base.rename(path, to: target)
+  }
   func remove(_ path: String) throws(HostError) { try base.remove(path) }
   func removeDirectory(_ path: String) throws(HostError) { try base.removeDirectory(path) }
   func makeDirectory(_ path: String) throws(HostError) { try base.makeDirectory(path) }
@@ -172,8 +178,14 @@ final class UnreadableDisk: Disk {
       return try base.size()
     }
 
-    func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(HostError) { try base.write(bytes, at: offset) }
+    func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(HostError) {
+      disk.willChange()
+      try base.write(bytes, at: offset)
+    }
     func truncate(to size: Int) throws(HostError) { try base.truncate(to: size) }
-    func sync() throws(HostError) { try base.sync() }
+    func sync() throws(HostError) {
+      disk.willChange()
+      try base.sync()
+    }
   }
 }
