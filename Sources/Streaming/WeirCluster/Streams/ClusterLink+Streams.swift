@@ -118,6 +118,12 @@ extension ClusterLink {
       guard group.isRestored, group.subscriptions[name] == nil else { return nil }
       return group.machine(of: node.id).subscriptions.first { $0.name == name }?.offset
     }
+    let unused: GroupDisk? = group.loop.perform {
+      group.machine(of: node.id).subscriptions.contains { $0.name == name } ? nil : group.graphs.disk(of: node.id)
+    }
+    if let unused {
+      try StreamHub.removeJournal(in: unused.journal(ofSubscription: name), on: unused, at: call.session.site)
+    }
     if stored == nil { _ = try group.commit(.subscribe(name), on: node.id) } else { try group.requireLead(on: node.id) }
     group.loop.perform { group.subscriptions[name] = subscription }
     do {

@@ -14,7 +14,8 @@ final class GroupGraphs: GraphGroup, @unchecked Sendable {
     let disk: GroupDisk
     /// The index of the last entry with changes of the disk.
     var lastIndex: LogIndex = 0
-    /// Whether the keeper has tried to start each graph.
+    /// Whether the keeper has got the disk, and whether it has tried to start each graph.
+    var isKept: Bool = false
     var isReady: Bool = false
   }
 
@@ -69,12 +70,22 @@ final class GroupGraphs: GraphGroup, @unchecked Sendable {
       endTenure(of: former.node)
       runKeeper(on: former.node, nil)
     }
-    guard term > latestTerm, keeper != nil, let site = group.nodes[node].life?.site else { return }
-    let files: GroupFiles = group.machine(of: node).graphFiles
-    guard isWanted || !files.isEmpty else { return }
-    latestTerm = term
-    tenure = Tenure(node: node, disk: GroupDisk(files, of: self, ledBy: site))
-    runKeeper(on: node, tenure?.disk)
+    guard keeper != nil, isWanted || !group.machine(of: node).graphFiles.isEmpty, let disk = disk(of: node),
+      tenure?.isKept == false
+    else { return }
+    tenure?.isKept = true
+    runKeeper(on: node, disk)
+  }
+
+  /// The disk of a node's present term; nil unless it is the latest leader.
+  /// - Precondition: called under the monitor of the event loop.
+  func disk(of node: NodeID) -> GroupDisk? {
+    guard let group, let term = group.leadingTerm(of: node), let site = group.nodes[node].life?.site else { return nil }
+    if term > latestTerm {
+      latestTerm = term
+      tenure = Tenure(node: node, disk: GroupDisk(group.machine(of: node).graphFiles, of: self, ledBy: site))
+    }
+    return tenure?.node == node ? tenure?.disk : nil
   }
 
   /// - Precondition: called under the monitor of the event loop.

@@ -82,6 +82,10 @@ final class GroupOffsetStore: OffsetStore {
     return known.flatMap { $0 < 0 ? nil : $0 }
   }
 
+  var journalPlace: (disk: GroupDisk, directory: String)? {
+    group.loop.perform { group.graphs.disk(of: node) }.map { ($0, $0.journal(ofSubscription: name)) }
+  }
+
   func store(_ offset: Int) throws { _ = try group.commit(.setOffset(name, offset), on: node) }
 
   /// A later leader begins with the same row, also when the handler has not taken any.

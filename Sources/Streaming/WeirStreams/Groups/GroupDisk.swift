@@ -42,6 +42,11 @@ package final class GroupDisk: Disk, @unchecked Sendable {
   /// Stands for the home in the paths of its files.
   package var home: String { "/raftGroup\(group.id)" }
 
+  /// The directory of the journal of a subscription that belongs to the group.
+  package func journal(ofSubscription name: String) -> String {
+    "\(home)/subscriptions/\(TopicKey.flattened(name))\(JournalFiles.ending)"
+  }
+
   // MARK: The fence
 
   package var isFenced: Bool { hasFence.load(ordering: .sequentiallyConsistent) }

@@ -8,7 +8,8 @@ import WeirTables
 final class ResultMarks {
   /// Tells this way from the others of the pipeline, whose batches may overtake its own.
   private let key: UInt64
-  private var round: Int = -1
+  /// A node that leads its Raft group again repeats the number of its last round.
+  private var round: WriteRound?
   private var rowCount: Int = 0
   private var isChecked: Bool = false
   /// The node in whose outputs batches wait. Later batches have to wait there too.
@@ -19,9 +20,10 @@ final class ResultMarks {
   /// Returns the scope for the write of the next batch; nil outside of a round with a journal.
   func next(_ columns: [Vector]) -> WriteRound? {
     guard let present = WriteRound.ofTask, present.given == nil else { return nil }
-    if exchange(&round, with: present.number) != present.number { rowCount = 0 }
+    if exchange(&round, with: present) !== present { rowCount = 0 }
     rowCount += columns.first?.count ?? 0
-    return WriteRound(writing: WriteMark(writer: present.writer ^ key, round: round, ordinal: rowCount), of: present)
+    let mark: WriteMark = WriteMark(writer: present.writer ^ key, round: present.number, ordinal: rowCount)
+    return WriteRound(writing: mark, of: present)
   }
 
   /// Whether a table has a batch from an earlier run. The table would find that out only after converting the rows.

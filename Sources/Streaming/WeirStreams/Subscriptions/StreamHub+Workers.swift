@@ -299,7 +299,7 @@ extension StreamHub {
       if monitor.withLock({ waitingNodes.isEmpty }) || refusal.kind != .io { report(refusal, of: subscription) }
       return .failed(rows, refusal, at: host.clock.localNanoseconds())
     } catch {
-      if node.owner?.isFenced == true { return .handled(rows) }
+      if node.owner?.isFenced == true || subscription.journal?.isFenced == true { return .handled(rows) }
       let error = ScriptError(error, at: .none)
       // Such a batch has reached only a part of the pipeline, and would pass in a replay.
       if case .stop(let reason) = FailureClass(of: error), node.owner == nil,

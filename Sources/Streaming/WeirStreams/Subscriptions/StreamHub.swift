@@ -414,8 +414,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       subscription.runner.cancellation.request()
     }
     defer {
-      // The next leader takes the rows of a fenced graph.
-      if let lostCount, subscription.pipelineNode.owner?.isFenced != true {
+      // The next leader takes the rows of a fenced pipeline.
+      if let lostCount, subscription.pipelineNode.owner?.isFenced != true, subscription.journal?.isFenced != true {
         notifyStop(of: "the handler of \(subscription.topic)", lostCount: lostCount)
       }
     }

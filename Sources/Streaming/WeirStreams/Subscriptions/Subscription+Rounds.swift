@@ -37,19 +37,21 @@ extension Subscription {
 }
 
 extension StreamHub {
-  /// Opens the journal of a subscription outside of graphs that stores its offset in a file.
+  /// Opens the journal of a subscription outside of graphs that stores its offset.
   /// - Returns: nil unless a later run can read the same rows again.
   func openJournal(
     for request: SubscriptionRequest, topic: String, _ store: (any OffsetStore)?
   ) throws
     -> PipelineJournal?
   {
-    guard store is TopicOffset, PipelineOwner.builder == nil else { return nil }
-    var isDurable: Bool = request.table.sink is TablePersistence
+    let place: (disk: GroupDisk, directory: String)? = store?.journalPlace
+    guard store is TopicOffset || place != nil, PipelineOwner.builder == nil else { return nil }
+    // The next leader of a group would read other rows in a table of its own node.
+    var isDurable: Bool = place == nil && request.table.sink is TablePersistence
     if case .group = offsetFolder.key(of: topic).publisher { isDurable = true }
     guard isDurable else { return nil }
     let journal: PipelineJournal = try PipelineJournal(
-      of: topic, in: offsetFolder.journalPath(of: topic), after: nil, self)
+      of: topic, in: place?.directory ?? offsetFolder.journalPath(of: topic), on: place?.disk, after: nil, self)
     journal.add(request.table, as: 0)
     return journal
   }

@@ -198,7 +198,7 @@ final class SubscriptionProgress: @unchecked Sendable {
   func leaveToSnapshots() throws { try monitor.withLock { try store?.store(TopicOffset.leftToSnapshots) } }
 
   func didCommit(_ offset: Int) throws {
-    guard hasFile else { return storedOffset.store(offset, ordering: .relaxed) }
+    guard hasFile else { return noteStored(offset) }
     try monitor.withLock {
       if let file = store as? TopicOffset, file.offset ?? -1 != offset { try file.store(offset) }
       noteStored(offset)

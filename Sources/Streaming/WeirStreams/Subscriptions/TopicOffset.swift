@@ -8,6 +8,8 @@ package protocol OffsetStore: AnyObject, Sendable {
   var offset: Int? { get }
   /// The Raft group whose log has the offset; nil for a file.
   var groupID: Int? { get }
+  /// Where that group keeps the journal of the subscription; nil for a file, and on a node that does not lead.
+  var journalPlace: (disk: GroupDisk, directory: String)? { get }
   /// - Throws: when the offset may not be kept.
   func store(_ offset: Int) throws
   /// Called when a subscription has begun.
@@ -18,6 +20,7 @@ package protocol OffsetStore: AnyObject, Sendable {
 
 extension OffsetStore {
   package var groupID: Int? { nil }
+  package var journalPlace: (disk: GroupDisk, directory: String)? { nil }
   package func begin(at offset: Int) {}
 }
 
