@@ -108,12 +108,14 @@ class Process:
         self.environment = self.environment if environment is None else environment
         self._start()
 
-    def kill_during(self, text: str, seconds: float) -> None:
-        """Begins a text, and sends SIGKILL after a while. `restart` has to follow."""
+    def kill_during(self, text: str, seconds: float, until: Path | None = None) -> None:
+        """Begins a text, and sends SIGKILL after a while, or as soon as a file exists. `restart` has to follow."""
         self.script.append(text)
         self._child.stdin.write((text + NEXT_CELL).encode())
         self._child.stdin.flush()
-        time.sleep(seconds)
+        end = time.monotonic() + seconds
+        while (rest := end - time.monotonic()) > 0 and not (until and until.exists()):
+            time.sleep(min(rest, 0.01))
         self.stop(kill=True)
 
     def stop(self, kill: bool = False) -> None:

@@ -39,10 +39,10 @@ extension DatabaseTable {
 
   /// Runs a write of rows, unless it repeats one of an earlier run. The table keeps its columns meanwhile, and other
   /// writers go on.
-  /// - Parameter rows: those of an append.
-  func writing(adding rows: [Vector]? = nil, _ body: () throws -> Void) throws {
+  /// - Parameter rows: those of an append, or the keys of an upsert.
+  func writing(adding rows: [Vector]? = nil, deletes: Bool = false, _ body: () throws -> Void) throws {
     guard let round = WriteRound.ofTask else { return try holdingColumns(body) }
-    let mark: WriteMark = try round.mark(for: self, adding: rows)
+    let mark: WriteMark = try round.mark(for: self, adding: rows, deletes: deletes)
     guard !round.repeats(mark, in: current.positions) else { return }
     // A function in an `update` may write to other tables.
     try WriteRound.acting(in: round.given == nil ? round : nil) {

@@ -123,7 +123,9 @@ extension DatabaseTable {
     try checkDropOfPartitions()
     let named = Set(paths)
     let choose = { (view: DatabaseTableView) in view.all.filter { named.contains(view.path(of: $0)) } }
-    try write(choosing: choose) { view, chosen, write in write.removeRows(in: chosen.map(view.path(of:))) }
+    try write(choosing: choose, deletes: true) { view, chosen, write in
+      write.removeRows(in: chosen.map(view.path(of:)))
+    }
   }
 }
 

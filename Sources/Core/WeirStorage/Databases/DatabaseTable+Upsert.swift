@@ -14,7 +14,11 @@ extension DatabaseTable {
   ) throws -> (inserted: Int, updated: Int) {
     try check(.upsert(function))
     var counts = (inserted: 0, updated: 0)
-    try writing { counts = try upsertWhileWriting(columns, keyColumns, ignoresNull, sortColumns, function) }
+    let names: [String] = (keyColumns.isEmpty ? definition.sortColumns : keyColumns).map { $0.lowercased() }
+    let keys: [Vector] = zip(definition.columns, columns).filter { names.contains($0.0.name.lowercased()) }.map(\.1)
+    try writing(adding: keys) {
+      counts = try upsertWhileWriting(columns, keyColumns, ignoresNull, sortColumns, function)
+    }
     return counts
   }
 

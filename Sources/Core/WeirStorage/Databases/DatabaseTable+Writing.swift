@@ -88,10 +88,10 @@ extension DatabaseTable: SegmentedTable {
   /// The same for the partitions that `choose` gives. `body` gets the view from which they were chosen last, which is
   /// current while they are locked. It is not called when there is no such partition.
   func write(
-    choosing choose: (DatabaseTableView) throws -> [Int],
+    choosing choose: (DatabaseTableView) throws -> [Int], deletes: Bool,
     _ body: (DatabaseTableView, _ chosen: [Int], inout PartitionWrite) throws -> Void
   ) throws {
-    try writing {
+    try writing(deletes: deletes) {
       var view = try view()
       var chosen = try choose(view)
       var isDone = chosen.isEmpty

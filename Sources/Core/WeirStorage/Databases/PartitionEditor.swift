@@ -64,7 +64,7 @@ extension DatabaseTable {
   ) throws {
     try check(operation)
     func edit() throws {
-      try write(choosing: choose) { view, chosen, write in
+      try write(choosing: choose, deletes: operation.isDelete) { view, chosen, write in
         let editor = PartitionEditor(view, chosen.sorted(), write)
         try body(editor)
         write = editor.write

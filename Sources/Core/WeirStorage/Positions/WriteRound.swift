@@ -3,6 +3,10 @@ import WeirHost
 import WeirLog
 import WeirTables
 
+extension TableOperation {
+  var isDelete: Bool { if case .delete = self { true } else { false } }
+}
+
 /// The journal of a pipeline, as its rounds need it. Its entries are numbered from 1.
 package protocol RoundJournal: AnyObject, Sendable {
   /// The number of the last entry that a replay would need.
@@ -35,8 +39,9 @@ package final class WriteRound: @unchecked Sendable {
   package enum Durability { case atCommit, afterQueue }
 
   private struct Changes {
+    /// The number of changes with rows.
     var count: Int = 0
-    /// The number of appends with each checksum.
+    /// The number of changes with each checksum.
     var occurrences: [UInt32: UInt32] = [:]
   }
 
@@ -122,22 +127,24 @@ package final class WriteRound: @unchecked Sendable {
   package func awaitJournal() throws { try journal?.sync(through: neededEntry) }
 
   /// Returns the mark of the next change of a table. Unless the change is queued, it waits for the journal.
-  /// - Parameter rows: nil for any change but an append.
+  /// - Parameter rows: those of an append, or the keys of an upsert; nil for any other change.
   package func mark(
-    for table: AnyObject, adding rows: @autoclosure () -> [Vector]?, _ durability: Durability = .atCommit
+    for table: AnyObject, adding rows: @autoclosure () -> [Vector]?, deletes: Bool = false,
+    _ durability: Durability = .atCommit
   ) throws -> WriteMark {
     if durability == .atCommit { try awaitJournal() }
     if let given { return given.mark }
     hasChanges.store(true, ordering: .relaxed)
     // Such a table has all changes of a finished round, so their order identifies them.
     let needsChecksum: Bool = runsScript && (history != .finished || durability == .afterQueue)
-    let columns: [Vector]? = needsChecksum ? rows() : nil
-    let sum: UInt32? = columns.map(Self.checksum)
+    let columns: [Vector]? = runsScript ? rows() : []
+    // Updates have a checksum, and deletes another, so that none passes for a change that the script leaves out.
+    let sum: UInt32? = needsChecksum ? Self.checksum(of: columns ?? []) &+ (deletes ? 1 : 0) : nil
     // A script that has a result for each row has left nothing out, although its values may come from the table.
     let isWhole: Bool = rowCount != nil && columns?.first?.count == rowCount
     let key: ObjectIdentifier = ObjectIdentifier(table)
     return state.withLock { own in
-      own.changes[key, default: Changes()].count += 1
+      own.changes[key, default: Changes()].count += columns == nil ? 0 : 1
       var mark: WriteMark = WriteMark(writer: writer, round: number, ordinal: own.changes[key]?.count ?? 1)
       guard let sum else { return mark }
       own.changes[key]?.occurrences[sum, default: 0] += 1

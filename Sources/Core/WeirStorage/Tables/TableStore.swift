@@ -49,7 +49,7 @@ package final class TableStore: ChangeSink, PositionedTable, @unchecked Sendable
 
   package func admit(_ step: inout TableStep) throws -> Bool {
     guard let round = WriteRound.ofTask, let files else { return true }
-    let mark: WriteMark = try round.mark(for: self, adding: step.addedRows)
+    let mark: WriteMark = try round.mark(for: self, adding: step.addedRows, deletes: step.operation.isDelete)
     step.mark = mark
     return !round.repeats(mark, in: files.positions.withLock { $0 })
   }
