@@ -47,6 +47,7 @@ class Life:
         g = createStreamGraph("g")
         ticks = g.source(`ticks, [`v], [LONG], asyncWrite={self.queued}){self.shape}
         out = ticks.sink("dfs://d/rows")
+        out = ticks.sink(`copies)
         out = ticks.map(checked).sink(`good)
         out = ticks.reactiveStateEngine(<[v, drawn(v) as drawn]>)
           .reactiveStateEngine(<[v, drawn, cumsum(drawn) as total]>).sink(`totals)
@@ -70,9 +71,9 @@ class Life:
         self.start()
 
     def edit(self) -> None:
-        """Joins or divides the branches. The rebuilt states draw other numbers than the stored ones."""
-        if not self.cleared and "buffer" not in self.shape:
-            self.shape = SHAPES[0] if self.shape else SHAPES[1]
+        """Changes the shape. The rebuilt states draw other numbers than the stored ones."""
+        if not self.cleared:
+            self.shape = self.chance.choice([shape for shape in SHAPES if shape != self.shape])
             self.is_rebuilt = True
         self.kill()
 
@@ -103,7 +104,8 @@ class Life:
         rows = self.cleared + self.run("flushStreaming(); exec v from orca_table.ticks")
         script = self.weir.script
         assert sorted(self.run("exec v from archive()")) == sorted(rows[self.truncated_count :]), script
-        assert self.run("exec v from orca_table.totals") == rows, script
+        for table in ["copies", "totals"]:
+            assert self.run(f"exec v from orca_table.{table}") == rows, script
         assert self.is_rebuilt or self.run("exec all(cumsum(drawn) == total) from orca_table.totals"), script
         failed = self.run("exec count(*) from orca_table.g_failed") if 3 in rows else 0
         good = self.run("exec v from orca_table.good")

@@ -142,6 +142,10 @@ final class GraphChange {
         rebuilt.append(step)
       }
     }
+    for index in freshRoutes where new.routes[index].table.isKeyed {
+      let name: String = GraphSchema.ownPart(of: new.routes[index].table.name)
+      for step in rebuilt where needs(index, step) { noteLoss(of: step, "would miss the earlier rows of `\(name)`") }
+    }
     for index in rebuiltRoutes.keys {
       guard let table = try table(of: new.routes[index]), try StreamHub.firstAvailableOffset(of: table) > 0 else {
         continue
@@ -153,7 +157,12 @@ final class GraphChange {
     }
   }
 
-  private func needs(_ route: Int, _ step: Int) -> Bool { new.steps[step].method.isVariable || reaches(route, step) }
+  private func needs(_ route: Int, _ step: Int) -> Bool {
+    new.steps[step].method.isVariable || dependents(of: route).contains { $0.step == step }
+  }
+
+  /// The routes from buffers that begin afresh. The steps after them get the earlier rows from the steps before them.
+  var freshRoutes: [Int] { new.routes.indices.filter { new.routes[$0].isInner && offsets[$0] == nil } }
 
   /// For each route that feeds such a step, the offset at which it goes on.
   var rebuiltRoutes: [Int: Int] { offsets.filter { route, end in end > 0 && rebuilt.contains { needs(route, $0) } } }
@@ -316,9 +325,12 @@ final class GraphChange {
     return alike.max { formerReach[$0].intersection(fed).count < formerReach[$1].intersection(fed).count }
   }
 
-  /// Whether a remaining step gets its rows from another subscription. The positions in its outputs count the rounds of
-  /// the former one, so the new graph cannot repeat the journal.
+  /// Whether a remaining step gets its rows from another subscription, or a table gets them in another way. Positions
+  /// count the rounds of one subscription on one way, so the new graph cannot repeat the journal.
   var movesSteps: Bool {
+    for case let table? in new.destinations where table != GraphLayout.function && old.destinations.contains(table) {
+      if new.ways(to: table) != old.ways(to: table) { return true }
+    }
     var served: Set<[Int]> = []
     for index in new.routes.indices where offsets[index] != nil {
       guard let route = formerRoute(of: index) else { continue }
@@ -353,11 +365,12 @@ final class GraphChange {
   @inline(never)
   private func getsAllRows(_ step: Int) throws -> Bool {
     for (index, route) in new.routes.enumerated() where new.steps[step].method.isVariable || reaches(index, step) {
-      guard let table = try table(of: route), table.endOffset > 0 else { continue }
-      if route.isInner, !route.table.isKeyed, offsets[index] == nil {
+      let filled: Table? = try table(of: route).flatMap { $0.endOffset > 0 ? $0 : nil }
+      if route.isInner, !route.table.isKeyed || filled == nil, offsets[index] == nil {
         guard try getsAllRows(route.tableIndex) else { return false }
         continue
       }
+      guard let table = filled else { continue }
       guard offsets[index] ?? route.firstOffset(before: table.endOffset) <= 0,
         try table.replicator != nil || StreamHub.firstAvailableOffset(of: table) == 0
       else { return false }

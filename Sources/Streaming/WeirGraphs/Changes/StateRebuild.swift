@@ -7,19 +7,21 @@ import WeirTables
 /// Computes the states of an edited graph from the retained rows. A spare copy of the graph reads them up to the
 /// offsets of the former graph, writes nothing, calls no sink, and leaves out the failed rows that are still owed.
 ///
-///     let states = try StateRebuild(of: plan, in: folder, session).run(upTo: ends, beside: letters, …)
+///     let states = try StateRebuild(of: plan, passing: [], in: folder, session).run(upTo: ends, …)
 final class StateRebuild {
   private let plan: GraphPlan
   private let folder: GraphFolder
+  private let freshRoutes: [Int]
   private let session: SessionContext
   private let spare: GraphRun = GraphRun()
 
   /// The last error of a step; nil for none.
   private(set) var stepError: String?
 
-  init(of plan: GraphPlan, in folder: GraphFolder, _ session: SessionContext) {
+  init(of plan: GraphPlan, passing freshRoutes: [Int], in folder: GraphFolder, _ session: SessionContext) {
     self.folder = folder
     self.plan = plan
+    self.freshRoutes = freshRoutes
     self.session = session
   }
 
@@ -53,7 +55,7 @@ final class StateRebuild {
   ) throws {
     let hub: StreamHub = try StreamHub.of(session)
     let wiring: GraphWiring = GraphWiring(plan, spare, keptSteps: [], origin, in: session)
-    try wiring.createEngines(savingIn: directory)
+    try wiring.createEngines(savingIn: directory, passing: freshRoutes)
     try spare.startMergers(of: plan.definition.name, in: session)
     try wiring.subscribe(upTo: ends)
     owner.rounds.open(of: owner, in: hub)

@@ -87,6 +87,14 @@ final class GraphLayout {
     }
   }
 
+  /// For each step that writes a table, whether a subscription feeds it directly. Several writers may have a merger,
+  /// which depends on all later steps.
+  func ways(to table: String) -> [Int] {
+    let writers: [Int] = steps.indices.filter { destinations[$0] == table }
+    let ways: [Int] = writers.map { writer in routes.contains { $0.consumer.index == writer } ? 0 : 1 }
+    return writers.count > 1 ? ways + [steps.count] : ways
+  }
+
   /// The names of the engines of a step, one for each copy.
   func engineNames(of index: Int) -> [String] {
     let copies: [Int?] = widths[index].map { Array(0..<$0) } ?? [nil]

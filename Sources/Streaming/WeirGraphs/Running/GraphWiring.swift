@@ -20,6 +20,7 @@ final class GraphWiring {
   let run: GraphRun
   /// The place of the snapshots; nil without checkpoints.
   private var directory: String?
+  private var passedRoutes: [GraphLayout.Route] = []
   /// The indices of the steps that the last run had too. Their tables may have gained columns since.
   private let keptSteps: Set<Int>
   private let origin: WarningOrigin
@@ -163,9 +164,12 @@ final class GraphWiring {
   // MARK: Engines
 
   /// Creates the engines from the last to the first, because each needs its output.
-  /// - Parameter directory: the place of the snapshots; nil without checkpoints.
-  func createEngines(savingIn directory: String?) throws {
+  /// - Parameters:
+  ///   - directory: the place of the snapshots; nil without checkpoints.
+  ///   - routes: those of a graph that only rebuilds states, to which a buffer passes its rows without a table.
+  func createEngines(savingIn directory: String?, passing routes: [Int] = []) throws {
     self.directory = directory
+    passedRoutes = try routes.map { try plan.layout().routes[$0] }
     try plan.declare(run.variables)
     if isMuted { try muteOutputs() } else { try connectOutputs() }
     try MetricSessions.collector.withValue(run.owner?.rounds.metricSessions ?? MetricSessions(), createSteps)
@@ -199,7 +203,13 @@ final class GraphWiring {
   private func createSteps() throws {
     run.resultTypes = plan.shapes.map { "[" + ($0?.columns ?? []).map(Table.typeName).joined(separator: ",") + "]" }
     try BuiltColumns().during {
-      for (index, step) in steps.enumerated().reversed() where step.table == nil {
+      for (index, step) in steps.enumerated().reversed() {
+        guard step.table == nil else {
+          let readers: [GraphDefinition.Consumer] =
+            passedRoutes.filter { $0.tableIndex == index && $0.copy == 0 }.map(\.consumer)
+          if let output = try output(of: index, copy: nil, to: readers) { inlets[index] = [[output]] }
+          continue
+        }
         try step.explaining(of: plan.definition.name) { try create(step, at: index) }
         guard plan.ignoresColumns(step), let sides = inlets[index] else { continue }
         inlets[index] = zip(sides, step.inputs.compactMap { plan.shapes[$0] }).map { copies, shape in
@@ -398,8 +408,12 @@ final class GraphWiring {
     return [all[copy]]
   }
 
-  private func output(of index: Int, copy: Int?) throws -> EmbeddedValue? {
-    let all: [EmbeddedValue] = try plan.definition.consumers(of: index).flatMap { consumer in
+  private func output(
+    of index: Int, copy: Int?, to consumers: [GraphDefinition.Consumer]? = nil
+  ) throws
+    -> EmbeddedValue?
+  {
+    let all: [EmbeddedValue] = try (consumers ?? plan.definition.consumers(of: index)).flatMap { consumer in
       try receivers(consumer, copy: copy).map { (own: EmbeddedValue) -> EmbeddedValue in
         guard let copy, consumer.isSynced else { return own }
         let receiver: EmbeddedValue = try merger(of: index, before: own, consumer)?.inlet(of: copy) ?? own

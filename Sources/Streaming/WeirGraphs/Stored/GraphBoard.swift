@@ -23,6 +23,8 @@ struct GraphEntry: @unchecked Sendable {
   var awaitedTable: String?
   /// Whether the start of the server has met a full disk or a function that fails, so that it is tried again.
   var awaitsRetry: Bool = false
+  /// Whether it replaces a graph that could not finish the rounds of its journal.
+  var mayRepeatResults: Bool = false
 
   var name: String { record.name }
   var isDestroyed: Bool { record.wish == .destroyed }
@@ -206,8 +208,18 @@ final class GraphBoard: SiteService, @unchecked Sendable {
       if folder.group == nil { entry.author = (Definitions(of: session), SessionFactory(inheriting: session)) }
       do { try launch(entry, replacing: former, by: .submission, for: session, origin) } catch {
         guard let former, ErrorCause.of(error) == GraphStart.unsavedRoundsCause else { throw error }
-        let finished: GraphEntry = try finishRounds(of: former, for: session, origin)
-        try launch(entry, replacing: finished, by: .submission, for: session, origin)
+        do { try finishRounds(of: former, for: session, origin) } catch {
+          try session.checkCancellation()
+          let reason: String =
+            "\(former.name) cannot finish its last rows with its former steps: \(ScriptError(error, at: .none).text)"
+          guard settings.given[GraphSettings.lossKey.name] == 1 else {
+            throw KernelError(
+              .runtime, reason, hint: "with `\"\(GraphSettings.lossKey.name)\": true`, their results may come twice")
+          }
+          try origin.warn(.repeatedResults, reason, hint: "their results may come twice")
+          entry.mayRepeatResults = true
+        }
+        try launch(entry, replacing: try self.entry(former.name, for: session), by: .submission, for: session, origin)
       }
     }
   }
@@ -215,14 +227,13 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   /// Runs a graph that a crash has ended until it has taken all rows, and ends it with a checkpoint.
   private func finishRounds(
     of known: GraphEntry, for session: SessionContext, _ origin: WarningOrigin
-  ) throws -> GraphEntry {
+  ) throws {
     session.notify("weir: \(known.name) first finishes the rows of its last run, with its former steps")
     try start(known, for: session, origin)
     let running: GraphEntry = try entry(known.name, for: session)
     let outcome: Result<Void, any Error> = Result { try running.run?.flush(in: session) }
     try stop(running, as: known.record.wish, in: session)
     try outcome.get()
-    return try entry(known.name, for: session)
   }
 
   /// Starts a graph that is stopped, failed or destroyed. After an error, a graph that was not destroyed has failed.

@@ -214,7 +214,7 @@ final class GraphStart {
     // The steps may fit the former columns of their tables, which the next attempt tries.
     if !mayAdaptColumns { change.rebuildsStates = false }
     if record.isSaved == isSaved { try change.resume() } else { try change.discardCheckpoint() }
-    if resumes, !allowsLoss, change.movesSteps { try requireNoRounds(after: change.marks) }
+    if resumes, !entry.mayRepeatResults, change.movesSteps { try requireNoRounds(after: change.marks) }
     try change.check(allowsLoss: allowsLoss && mayAdaptColumns, origin)
     guard record.isSaved == isSaved else { return nil }
     try change.warnOfOtherSteps(origin)
@@ -250,7 +250,7 @@ final class GraphStart {
     try onDisk { try folder.disk.makeDurableDirectories(directory) }
     run.owner?.revision.store(entry.record.revision, ordering: .relaxed)
     guard let change else { return directory }
-    let rebuild: StateRebuild = StateRebuild(of: plan, in: folder, session)
+    let rebuild: StateRebuild = StateRebuild(of: plan, passing: change.freshRoutes, in: folder, session)
     var computed: GraphStates?
     if !change.rebuilt.isEmpty {
       let marks: GraphMarks = GraphMarks()
