@@ -130,32 +130,35 @@ final class SparseStateCore: EngineCore, SavedStates {
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     let ids = try keys.ids(of: keyColumns.map { rows.columns[$0] }, rowCount: rows.rowCount)
     makeRoom()
-    // The rows of each part, and for each row of results its part and where it stands among these.
-    var rowsOfPart = [[Int]](repeating: [], count: parts.count)
-    var places: [(row: Int, part: Int, index: Int)] = []
-    for (row, key) in ids.enumerated() {
-      for part in partsOfKey[key] {
-        places.append((row, part, rowsOfPart[part].count))
-        rowsOfPart[part].append(row)
-      }
-    }
-    guard !places.isEmpty else { return }
-    let prepared = try zip(parts, rowsOfPart).map { part, own in
-      own.isEmpty
-        ? nil : try part.program.prepare(try rows.columns.map { try $0.gather(own) }, BatchGroups(rowCount: own.count))
+    // Only the parts of these keys take part, in the order of all parts.
+    var rowsOfKey: [Int: [Int]] = [:]
+    for (row, key) in ids.enumerated() where !partsOfKey[key].isEmpty { rowsOfKey[key, default: []].append(row) }
+    let used: [(part: Int, rows: [Int])] = rowsOfKey.flatMap { key, own in partsOfKey[key].map { ($0, own) } }
+      .sorted { $0.part < $1.part }
+    guard !used.isEmpty else { return }
+    let prepared = try used.map { part, own in
+      try parts[part].program.prepare(try rows.columns.map { try $0.gather(own) }, BatchGroups(rowCount: own.count))
     }
     var recorded: Set<Int> = []
-    let values: [Vector?] = try parts.indices.map { part in
-      guard let own = prepared[part] else { return nil }
-      let column: Vector = try parts[part].program.run(own, results.failures)[0]
-      try results.rejected?.addFailures(rows.columns, at: rowsOfPart[part], as: .result) {
-        recorded.insert(rowsOfPart[part][$0]).inserted
+    // For each row the parts that have a result, and where it stands among theirs.
+    var found = [[(used: Int, index: Int)]](repeating: [], count: rows.rowCount)
+    let values: [Vector] = try used.indices.map { place in
+      let own: [Int] = used[place].rows
+      let column: Vector = try parts[used[place].part].program.run(prepared[place], results.failures)[0]
+      try results.rejected?.addFailures(rows.columns, at: own, as: .result) { recorded.insert(own[$0]).inserted }
+      for index in own.indices where !prepared[place].failedRows.contains(index) {
+        found[own[index]].append((place, index))
       }
       return column
     }
-    places.removeAll { prepared[$0.part]?.failedRows.contains($0.index) == true }
-    let column = try resultColumns[resultColumns.count - 1].emptyLike(capacity: places.count)
-    for place in places { if let values = values[place.part] { try column.append(values.cell(at: place.index)) } }
+    let column = try resultColumns[resultColumns.count - 1].emptyLike(capacity: rows.rowCount)
+    var places: [(row: Int, part: Int)] = []
+    for (row, own) in found.enumerated() {
+      for (place, index) in own {
+        try column.append(values[place].cell(at: index))
+        places.append((row, used[place].part))
+      }
+    }
     let taken = places.map(\.row)
     try results.add(
       try (keyColumns + extraColumns).map { try rows.columns[$0].gather(taken) } + [

@@ -32,6 +32,8 @@ final class RuleCore: SavedCore {
   let callbackName: String
   /// By the text of the key, in the order in which they were made.
   private(set) var ruleSets: [(key: String, rules: RuleSet)] = []
+  /// The index in `ruleSets` of each key.
+  private var places: [String: Int] = [:]
 
   /// What the default rules are called.
   static let defaultKey = "Default"
@@ -57,7 +59,7 @@ final class RuleCore: SavedCore {
   /// - Parameter adds: keeps the rules that are there.
   /// - Throws: `ScriptError` for rules that need more than one row.
   func set(_ rules: [CodeObject], for key: String, adds: Bool) throws {
-    let place = ruleSets.firstIndex { $0.key == key }
+    let place = places[key]
     let all = (adds ? place.map { ruleSets[$0].rules.rules } ?? [] : []) + rules
     let builder = try RowProgramBuilder(shape, author: session)
     for rule in all {
@@ -65,18 +67,20 @@ final class RuleCore: SavedCore {
     }
     let set = RuleSet(rules: all, program: builder.program())
     if let place { ruleSets[place].rules = set } else { ruleSets.append((key, set)) }
+    places[key] = place ?? ruleSets.count - 1
   }
 
   /// - Returns: false where there are no such rules, and for the default ones.
   func remove(_ key: String) -> Bool {
-    guard key != RuleCore.defaultKey, let place = ruleSets.firstIndex(where: { $0.key == key }) else { return false }
+    guard key != RuleCore.defaultKey, let place = places.removeValue(forKey: key) else { return false }
     ruleSets.remove(at: place)
+    for later in place..<ruleSets.count { places[ruleSets[later].key] = later }
     return true
   }
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     var answers = [[Bool]](repeating: [], count: rows.rowCount)
-    for (place, own) in rowsByRuleSet(rows).enumerated() where !own.isEmpty {
+    for (place, own) in rowsByRuleSet(rows).sorted(by: { $0.key < $1.key }) {
       let columns = own.count == rows.rowCount ? rows.columns : try rows.columns.map { try $0.gather(own) }
       for column in try ruleSets[place].rules.program.run(columns, BatchGroups(rowCount: own.count)) {
         for (index, row) in own.enumerated() {
@@ -102,14 +106,13 @@ final class RuleCore: SavedCore {
 
   func decode(_ columns: [Vector]) throws { guard columns.isEmpty else { throw RunningFunction.damaged } }
 
-  /// For each rule set the rows that it is for.
-  private func rowsByRuleSet(_ rows: TableSnapshot) -> [[Int]] {
-    let places = Dictionary(uniqueKeysWithValues: ruleSets.enumerated().map { ($1.key, $0) })
+  /// The rows for each rule set that has some.
+  private func rowsByRuleSet(_ rows: TableSnapshot) -> [Int: [Int]] {
     let fallback = places[RuleCore.defaultKey] ?? 0
-    var result = [[Int]](repeating: [], count: ruleSets.count)
+    var result: [Int: [Int]] = [:]
     for row in 0..<rows.rowCount {
       let key = keyColumn.flatMap { rows.columns[$0].isNull(at: row) ? nil : rows.columns[$0].cell(at: row).text }
-      result[key.flatMap { places[$0] } ?? fallback].append(row)
+      result[key.flatMap { places[$0] } ?? fallback, default: []].append(row)
     }
     return result
   }

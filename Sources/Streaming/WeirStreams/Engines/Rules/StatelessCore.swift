@@ -39,6 +39,12 @@ final class StatelessCore: SavedCore {
     let program: RowProgram
   }
 
+  private struct DueStep: MinHeapElement {
+    let index: Int
+
+    func precedes(_ other: DueStep) -> Bool { index < other.index }
+  }
+
   let resultColumns: [Vector]
   let leadingColumnCount: Int
   var metricCount: Int { steps.count }
@@ -46,6 +52,8 @@ final class StatelessCore: SavedCore {
   /// As the engine was given them.
   private(set) var formulas: [Formula] = []
   private var steps: [Step] = []
+  /// For each key the indices of the steps that its change makes due.
+  private var dependents: [[String]: [Int]] = [:]
   private let session: SessionContext
   private var latest: [[String]: Double] = [:]
 
@@ -71,17 +79,25 @@ final class StatelessCore: SavedCore {
       return Step(formula: formula, program: builder.program())
     }
     formulas = all
+    dependents = [:]
+    for (index, step) in steps.enumerated() {
+      for key in step.formula.trigger.map({ [$0] }) ?? step.formula.variables.map(\.key) {
+        dependents[key, default: []].append(index)
+      }
+    }
   }
 
   /// Each formula behind those whose values it needs, else in their order.
   private static func ordered(_ formulas: [Formula]) throws -> [Formula] {
     var (waiting, ordered) = (formulas, [Formula]())
+    var waitingCounts: [[String]: Int] = [:]
+    for formula in formulas { waitingCounts[formula.name, default: 0] += 1 }
     while !waiting.isEmpty {
-      let names = Set(waiting.map(\.name))
-      guard let next = waiting.firstIndex(where: { $0.variables.allSatisfy { !names.contains($0.key) } }) else {
+      guard let next = waiting.firstIndex(where: { $0.variables.allSatisfy { waitingCounts[$0.key] ?? 0 == 0 } }) else {
         throw KernelError.value(
           "the metrics depend on each other in a circle: \(waiting[0].name.joined(separator: ":"))")
       }
+      waitingCounts[waiting[next].name]? -= 1
       ordered.append(waiting.remove(at: next))
     }
     return ordered
@@ -91,29 +107,36 @@ final class StatelessCore: SavedCore {
   var keyCount: Int { columns.keys.count }
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
-    var values = latest
-    var changed: Set<[String]> = []
+    // They join `latest` when the batch has succeeded.
+    var values: [[String]: Double] = [:]
     for row in 0..<rows.rowCount {
       let key = columns.keys.map { rows.columns[$0].cell(at: row).text }
       values[key] = try rows.columns[columns.value].cell(at: row).asDouble()
-      changed.insert(key)
     }
+    var due = MinHeap<DueStep>()
+    for key in values.keys { for index in dependents[key] ?? [] { due.insert(DueStep(index: index)) } }
     let times = try columns.times.map { column in
       let order = try SortKernel.order(keys: [SortKey(rows.columns[column])])
       return rows.columns[column].slice(order[order.count - 1], 1)
     }
-    let output = try resultColumns.map { try $0.emptyLike(capacity: steps.count) }
-    for step in steps where isDue(step.formula, changed) {
+    let output = try resultColumns.map { try $0.emptyLike(capacity: 16) }
+    var last = -1
+    while let index = due.first?.index {
+      due.remove(at: 0)
+      // A step is computed once, and a trigger that comes after it is too late.
+      guard index > last else { continue }
+      last = index
+      let step = steps[index]
       let value = try value(of: step, values)
       values[step.formula.name] = value
-      changed.insert(step.formula.name)
+      for later in dependents[step.formula.name] ?? [] { due.insert(DueStep(index: later)) }
       if let range = step.formula.range, value.isNull || !range.contains(value) { continue }
       for (column, word) in zip(output, step.formula.name) { try column.append(.string(word)) }
       for (column, time) in zip(output.dropFirst(columns.keys.count), times) { try column.append(contentsOf: time) }
       try output[output.count - 1].append(.double(value))
     }
     try results.add(output)
-    latest = values
+    for (key, value) in values { latest[key] = value }
   }
 
   // MARK: Snapshots
@@ -135,14 +158,9 @@ final class StatelessCore: SavedCore {
     for row in 0..<values.count { latest[words.map { $0[row] }] = values.pointer(Double.self)[row] }
   }
 
-  private func isDue(_ formula: Formula, _ changed: Set<[String]>) -> Bool {
-    if let trigger = formula.trigger { return changed.contains(trigger) }
-    return formula.variables.contains { changed.contains($0.key) }
-  }
-
   private func value(of step: Step, _ values: [[String]: Double]) throws -> Double {
     let columns = try step.formula.variables.map { variable in
-      try Vector.repeating(.double(values[variable.key] ?? .null), count: 1)
+      try Vector.repeating(.double(values[variable.key] ?? latest[variable.key] ?? .null), count: 1)
     }
     return try step.program.run(columns, BatchGroups(rowCount: 1))[0].cell(at: 0).asDouble()
   }
