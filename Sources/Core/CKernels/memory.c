@@ -51,13 +51,19 @@ static char *map_aligned(size_t bytes, int protection) {
   return room + before;
 }
 
-void *weir_map_huge_pages(size_t bytes) {
-  char *base = map_aligned(bytes, PROT_READ | PROT_WRITE);
+static void *map_huge(size_t bytes, int protection) {
+  char *base = map_aligned(bytes, protection);
 #if defined(MADV_HUGEPAGE)
   if (base) madvise(base, bytes, MADV_HUGEPAGE);
 #endif
   return base;
 }
+
+void *weir_map_huge_pages(size_t bytes) { return map_huge(bytes, PROT_READ | PROT_WRITE); }
+
+void *weir_reserve_pages(size_t bytes) { return map_huge(bytes, PROT_NONE); }
+
+int weir_commit_pages(void *start, size_t bytes) { return mprotect(start, bytes, PROT_READ | PROT_WRITE) == 0; }
 
 void weir_populate_pages(void *start, size_t bytes) {
 #if defined(MADV_POPULATE_WRITE)

@@ -104,6 +104,13 @@ void weir_give_back_freed_memory(void);
 /// - Parameter bytes: a multiple of the size of a page.
 void *weir_map_huge_pages(size_t bytes);
 
+/// Address space for such a block, without memory. NULL when the system refuses.
+void *weir_reserve_pages(size_t bytes);
+
+/// Makes a part of that space writable.
+/// - Returns: 0 when the system refuses.
+int weir_commit_pages(void *start, size_t bytes);
+
 /// Asks the system for the pages of memory that is about to be written, unless it has them.
 void weir_populate_pages(void *start, size_t bytes);
 

@@ -7,7 +7,9 @@ import WeirTables
 extension StandardCatalog {
   static let tablesOfOtherKinds: [Builtin] = [
     Builtin("streamTable([X], [colNames], [colTypes], args...)", wantsArgumentNames: true) { call in
-      .table(Table(try makeTable(call, from: 0).snapshot, kind: .stream))
+      let rows: TableSnapshot = try makeTable(call, from: 0).snapshot
+      for column in rows.columns { column.expect(rowCount: 1) }
+      return .table(Table(rows, kind: .stream))
     },
     Builtin("setStreamTableTimestamp(streamTable, columnName)") { call in
       if let replicator = try call.table(0).replicator {

@@ -112,6 +112,16 @@ package enum BufferPool {
     return (moved, larger)
   }
 
+  /// Counts memory that comes from elsewhere as used, if the limits allow it and `obtain` gets it.
+  /// - Throws: `.memory`, `.interrupted`
+  static func count(_ bytes: Int, _ obtain: () -> Bool) throws {
+    try Interruption.check()
+    guard !AllocationFault.refusesNext(), fitsInMemory(bytes), obtain() else { throw outOfMemory(bytes) }
+    idle.withLock { $0.use(bytes) }
+  }
+
+  static func uncount(_ bytes: Int) { idle.withLock { $0.usedBytes -= bytes } }
+
   /// Makes `malloc` keep freed memory, too. Only for the command, not for a program that embeds Weir.
   /// Under a tight limit of the address space it makes `malloc` take little of that instead.
   package static func keepFreedMemory() {

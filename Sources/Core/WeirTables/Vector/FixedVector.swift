@@ -1,4 +1,5 @@
 import CKernels
+import Synchronization
 import WeirHost
 
 /// A vector of fixed-width elements in one buffer.
@@ -95,13 +96,18 @@ package final class FixedVector: Vector, @unchecked Sendable {
   private func move(capacity: Int) throws {
     let (bytes, overflow) = capacity.multipliedReportingOverflow(by: storage.width)
     guard !overflow else { throw KernelError.memory("out of memory: \(capacity) elements of \(type.name)") }
-    if raw == buffer.base, isKnownUniquelyReferenced(&buffer), let larger = try Buffer(growing: buffer, to: bytes) {
-      larger.used = count
-      (buffer, raw) = (larger, larger.base)
-      return
+    // A column that has dropped its first rows has to leave them behind.
+    let grows = capacity > count && raw == buffer.base
+    if grows, bytes > buffer.byteCapacity, endsAtHighWater, try buffer.growInPlace(to: bytes) { return }
+    var moved = grows ? try Buffer(reservingFor: buffer, bytes) : nil
+    var hasElements = false
+    if moved == nil, raw == buffer.base, isKnownUniquelyReferenced(&buffer) {
+      moved = try Buffer(growing: buffer, to: bytes)
+      hasElements = moved != nil
     }
-    let fresh = try Buffer(byteCapacity: bytes, grows: capacity > count)
-    fresh.base.copyMemory(from: raw, byteCount: count * storage.width)
+    let fresh = try moved ?? Buffer(byteCapacity: bytes, grows: capacity > count)
+    if !hasElements { fresh.base.copyMemory(from: raw, byteCount: count * storage.width) }
+    if grows { fresh.expectedLog.store(buffer.expectedLog.load(ordering: .relaxed), ordering: .relaxed) }
     fresh.used = count
     buffer = fresh
     raw = fresh.base
@@ -212,6 +218,29 @@ package final class FixedVector: Vector, @unchecked Sendable {
     }
     write(scalar, at: count &- 1)
     return true
+  }
+
+  /// Appends one element of its own type, without a call of `memmove`.
+  @inline(__always)
+  final func append(elementAt element: UnsafeRawPointer) throws {
+    let (width, base, byteCapacity) = (storage.width, buffer.base, buffer.byteCapacity)
+    let (end, used) = (raw + count &* width, elementCount(bytes: raw - base) &+ count)
+    var target = end
+    if end - base &+ width > byteCapacity || buffer.used != used {
+      target = try extend(1)
+    } else if isKnownUniquelyReferenced(&buffer) {
+      buffer.used = used &+ 1
+      count &+= 1
+    } else if buffer.claim(used..<used &+ 1) {
+      count &+= 1
+    } else {
+      target = try extend(1)
+    }
+    switch width {
+    case 8: target.storeBytes(of: element.loadUnaligned(as: UInt64.self), as: UInt64.self)
+    case 4: target.storeBytes(of: element.loadUnaligned(as: UInt32.self), as: UInt32.self)
+    default: target.copyMemory(from: element, byteCount: width)
+    }
   }
 
   /// Appends elements where they fit behind the others.

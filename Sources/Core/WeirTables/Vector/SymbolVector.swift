@@ -90,9 +90,20 @@ package final class SymbolVector: Vector, @unchecked Sendable {
   @inline(__always)
   private func append(code: Int32) throws {
     try Unmanaged.passUnretained(codes)._withUnsafeGuaranteedRef { codes in
-      _ = try codes.append(scalar: RawCell(tag: codes.scalarTag, bits: UInt64(truncatingIfNeeded: code)))
+      try withUnsafePointer(to: code) { try codes.append(elementAt: $0) }
       count = codes.count
       raw = codes.raw
+    }
+  }
+
+  /// Appends the only symbol of another vector.
+  @inline(__always)
+  func append(onlySymbolOf other: SymbolVector) throws {
+    // The first rows decide on the dictionary.
+    guard count > 0 else { return try append(contentsOf: other) }
+    let own = other.pointer(Int32.self)[0]
+    try Unmanaged.passUnretained(other.dictionary)._withUnsafeGuaranteedRef { source in
+      try append(code: source === dictionary ? own : code(adding: source.text(of: own)))
     }
   }
 
