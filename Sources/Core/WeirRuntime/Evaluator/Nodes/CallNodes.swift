@@ -180,6 +180,12 @@ package final class CallNode: Node {
       try arguments[ready].evaluate(frame, into: slab + ready)
       ready &+= 1
     }
+    return try callTakingFirst(slab, &ready, frame)
+  }
+
+  /// - Precondition: the slab has the other arguments.
+  @inline(__always)
+  func callTakingFirst(_ slab: UnsafeMutablePointer<Cell>, _ ready: inout Int, _ frame: Frame) throws -> Cell {
     try arguments[0].take(frame, into: slab)
     defer { arguments[0].restore(frame, from: slab) }
     let result = try call(slab, &ready, frame)

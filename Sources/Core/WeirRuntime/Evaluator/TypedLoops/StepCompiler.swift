@@ -129,7 +129,7 @@ struct StepCompiler {
       let operand = try value(action.value.node)
       try assign(try call(action.operation, try read(action.place), operand), to: action.place)
     case let action as VariableElementAction: try compile(action)
-    case let action as ExpressionAction: try append(action.node)
+    case let action as ExpressionAction: if try appendRow(action.node) { known = [:] } else { try append(action.node) }
     case let block as ProbeBlock where block.members.count == 1: try compile(block.members[0].action)
     case let action as ElementAssignAction:
       guard case .element(let container, let indices, nil) = action.target else { throw Unsupported() }

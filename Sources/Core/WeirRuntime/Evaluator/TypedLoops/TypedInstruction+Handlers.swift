@@ -81,6 +81,7 @@ extension TypedInstruction.Opcode {
     case .nextNumber: return handleNextNumber
     case .nextElement: return handleNextElement
     case .turn: return handleTurn
+    case .appendRow: return nil
     case .assignElement, .endCursor, .runStatement, .runCondition, .runBegin, .runNext, .runTurn, .stub, .finish:
       return nil
     }

@@ -68,6 +68,9 @@ struct TypedInstruction {
     case storeEntry
     /// Gives the value `left` and the index `right` to the statement `subject`.
     case assignElement
+    /// Appends the values at the `RowAppendSite` `subject` to a table or an engine, or else the table `left[right]`.
+    /// Fails unless that is an element of a tuple.
+    case appendRow
     /// Sets the cursor `subject` to `left..right`, or without `flag` to `left:right`. Fails for a null.
     case beginRange
     /// Moves the next value of the cursor `subject` to `result` and goes to `target`; goes on when there is none. Fails

@@ -37,6 +37,10 @@ extension TypedProgram {
           try $0.write(value.cell(), index.cell(), frame)
         }
         at += 1
+      case .appendRow:
+        countUntyped(at)
+        at = try RowAppendSite.run(at, frame)
+        followVariables(frame)
       case .endCursor:
         at.cursor.pointee.end()
         at += 1
