@@ -255,6 +255,9 @@ static const WeirManualPage pages[] = {
   {"reference/streams", (const unsigned char[]){
 #embed "../../../docs/reference/streams.md" suffix(, 0)
   }},
+  {"reference/delivery", (const unsigned char[]){
+#embed "../../../docs/reference/delivery.md" suffix(, 0)
+  }},
   {"reference/graphs", (const unsigned char[]){
 #embed "../../../docs/reference/graphs.md" suffix(, 0)
   }},

@@ -38,16 +38,17 @@ package func initializeCondition(_ condition: UnsafeMutablePointer<pthread_cond_
 /// Waits for a condition, no longer than `milliseconds` of the monotonic clock: the wall clock can be set back, and a
 /// short wait would last until it has caught up.
 package func waitForCondition(
-  _ condition: UnsafeMutablePointer<pthread_cond_t>, _ mutex: UnsafeMutablePointer<pthread_mutex_t>, milliseconds: Int
+  _ condition: UnsafeMutablePointer<pthread_cond_t>, _ mutex: UnsafeMutablePointer<pthread_mutex_t>, milliseconds: Int,
+  nanoseconds more: Int = 0
 ) {
   #if canImport(Darwin)
-    var duration = timespec(tv_sec: milliseconds / 1_000, tv_nsec: milliseconds % 1_000 * 1_000_000)
+    var duration = timespec(tv_sec: milliseconds / 1_000, tv_nsec: milliseconds % 1_000 * 1_000_000 + more)
     pthread_cond_timedwait_relative_np(condition, mutex, &duration)
   #else
     var deadline = timespec()
     clock_gettime(CLOCK_MONOTONIC, &deadline)
     deadline.tv_sec += milliseconds / 1_000
-    let nanoseconds = deadline.tv_nsec + milliseconds % 1_000 * 1_000_000
+    let nanoseconds = deadline.tv_nsec + milliseconds % 1_000 * 1_000_000 + more
     deadline.tv_sec += nanoseconds / 1_000_000_000
     deadline.tv_nsec = nanoseconds % 1_000_000_000
     pthread_cond_timedwait(condition, mutex, &deadline)

@@ -5,13 +5,13 @@ import WeirTables
 /// means the left one; `table.column` says which.
 package struct JoinedColumns {
   /// Unique: a right column with the name of a left one gets a name that cannot occur in a script.
-  let names: [String]
+  package let names: [String]
   /// Without rows.
   package let columns: [Vector]
-  let qualifiers: TableQualifiers
+  package let qualifiers: TableQualifiers
 
   /// The columns of one table, which has no name.
-  init(_ shape: TableSnapshot) {
+  package init(_ shape: TableSnapshot) {
     names = shape.names
     columns = shape.columns
     qualifiers = TableQualifiers()

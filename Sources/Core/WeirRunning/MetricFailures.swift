@@ -13,6 +13,8 @@ package final class MetricFailures {
 
   /// Each failure, for a caller that has set it; nil otherwise.
   package var dropped: [Dropped]?
+  /// Each failure with its error, for a caller that has set it; nil otherwise.
+  package var log: [(item: Int?, error: any Error)]?
   private var first: ScriptError?
   private var count: Int = 0
 
@@ -31,6 +33,7 @@ package final class MetricFailures {
     let failure: FailureClass = FailureClass(of: error)
     guard failure != .stop(.interruption) else { throw error }
     dropped?.append((item, ScriptError(error, at: .none).text))
+    log?.append((item, error))
     if first == nil || failure == .stop(.storage) { first = ScriptError(error, at: .none) }
     count += 1
   }

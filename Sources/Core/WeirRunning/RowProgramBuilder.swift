@@ -38,7 +38,8 @@ package final class RowProgramBuilder {
   private var layout = StateLayout()
   /// The locations of the calls that must get one row at a time.
   var singleRowCalls: Set<SourceSpan> = []
-  /// See `Expression.spanOfProduct`.
+  /// Whether a step may give a row another value in another batch.
+  private var looksAtBatches = false
 
   /// A new step, with a sample of each of its values.
   private typealias Draft = (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool, sources: Set<String>)
@@ -105,6 +106,12 @@ package final class RowProgramBuilder {
       samples.allSatisfy({ $0.cell.isScalar || $0.cell.vector != nil })
     else { return nil }
     return try ScalarProgram(program, samples: samples.indices.map(sample))
+  }
+
+  /// Whether the program gives a row the same results and errors in any batch, provided that it calls only pure
+  /// functions. A step that fails halfway would take the other rows of its batch along.
+  package var ignoresBatches: Bool {
+    !looksAtBatches && unknownSlots.isEmpty && steps.allSatisfy { $0.form != .eachRow && ($0.isPlain || $0.isAtomic) }
   }
 
   /// The columns that the program reads. The others may be of any length.
@@ -231,6 +238,7 @@ package final class RowProgramBuilder {
     samples += values
     sources += values.map { _ in used }
     self.isStateful += values.map { _ in isStateful }
+    if case .value = operation, !binder.ignoresBatches(expression) { looksAtBatches = true }
     let isPlain =
       switch operation {
       case .running(let function, _): function.isPlain
@@ -248,7 +256,7 @@ package final class RowProgramBuilder {
   private func form(of operation: RowProgram.Operation, _ code: Expression, _ binder: QueryBinder) -> RowProgram.Form {
     guard case .value(_, let operands) = operation else { return .columns }
     if !operands.isEmpty, code.hasPart(where: { singleRowCalls.contains($0.span) }) { return .eachRow }
-    if code.takesScalars({ session.function(named: $0) }) { return .scalars }
+    if code.takesScalars({ session.function(named: $0) }, scriptDepth: 4) { return .scalars }
     return ExpressionProperties(code, binder).hasOpenType ? .batch : .columns
   }
 

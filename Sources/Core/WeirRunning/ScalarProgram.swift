@@ -47,6 +47,8 @@ package final class ScalarProgram {
   private let tags: [UInt64]
   /// The slots that have the values of the expressions after `run`.
   package let resultSlots: [Int]
+  /// Set by a row that has failed after the states had taken it, and left them valid. The caller resets it.
+  package var hasDroppedResult = false
 
   /// - Parameter samples: a vector of the type of each slot.
   /// - Returns: nil where a step or a type has no form for scalars.
@@ -192,6 +194,7 @@ package final class ScalarProgram {
     if step.whole.isStateful, !step.whole.isAtomic || FailureClass(of: placed) != .rejected {
       program.failure = placed.text
     }
+    hasDroppedResult = step.whole.isStateful && program.failure == nil
     return placed
   }
 }

@@ -100,7 +100,9 @@ extension StandardCatalog {
 /// Changes a variable's value in place.
 enum Mutation {
   static func append(_ call: borrowing Call) throws -> Cell {
-    if call.count == 2, try appendScalar(call.arguments) { return call[0].copy() }
+    if call.count == 2, try appendScalar(call.arguments) || appendAccepted(call.arguments) != nil {
+      return call[0].copy()
+    }
     if call[0].heapKind != .vector { try call.checkColumnOrder(of: 1, into: call[0]) }
     if let spilled = call[1].spilledResult {
       if let table = call[0].databaseTable {
@@ -150,6 +152,16 @@ enum Mutation {
       if vector.storage.isFixedWidth, value.tag != vector.scalarTag { try Loss.check(arguments[1], for: vector) }
       try vector.append(arguments[1])
       return true
+    }
+  }
+
+  /// The step of a loop that feeds a table with tables. Nil for other arguments.
+  @inline(__always)
+  static func appendAccepted(_ arguments: UnsafeMutablePointer<Cell>) throws -> Int? {
+    let (target, rows) = (arguments[0].raw, arguments[1].raw)
+    guard target.kindByte == HeapKind.table.byte, rows.kindByte == HeapKind.table.byte else { return nil }
+    return try target.withObject(as: Table.self) { table in
+      try rows.withObject(as: Table.self) { try table.appendAccepted($0) }
     }
   }
 

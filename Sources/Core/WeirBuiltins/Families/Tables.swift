@@ -10,6 +10,7 @@ extension StandardCatalog {
         .table(try makeTable(call, from: 0))
       }.onRows(.copying),
       Builtin("tableInsert(mutable table, args...)") { call in
+        if call.count == 2, let added = try Mutation.appendAccepted(call.arguments) { return .int(added) }
         guard let name = call[0].stringValue else { return .int(try insert(call, into: call[0])) }
         guard let named = call.session.globals.value(name) ?? call.session.shared.value(name), named.rowTarget != nil
         else {
@@ -62,6 +63,11 @@ extension StandardCatalog {
       throw KernelError.shape("\(call.name): \(names.count) names and \(types.count) types")
     }
     let columns = try (0..<names.count).map { try emptyColumn(types.cell(at: $0), rows: Int(size), call) }
+    if let bounds = call[first].pair?.elements, bounds.type.category == .integral,
+      case let capacity = Int(bounds.cell(at: 0).rawInteger), capacity > 1 << 17
+    {
+      for column in columns { column.expect(rowCount: capacity) }
+    }
     return try Table(names: names, columns: columns)
   }
 

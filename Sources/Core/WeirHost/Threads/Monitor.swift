@@ -14,6 +14,9 @@ package final class Monitor: Sendable {
   private let wakeCount = Atomic(0)
   /// The address of the `TaskID` that took the lock; 0 once that task has left it.
   private let holder = Atomic<UInt>(0)
+  /// The number of waits that have begun. While it stays the same, no task has looked at the guarded state and then
+  /// waited for a change. Guarded by the lock.
+  package private(set) nonisolated(unsafe) var waitCount: Int = 0
 
   /// Short against the tenth of a second in which a task that waits has to notice that it is to stop.
   static let stepMilliseconds = 20
@@ -79,14 +82,23 @@ package final class Monitor: Sendable {
   /// Waits for `wakeAll`; spurious returns are possible.
   /// - Precondition: the lock is held.
   package func wait() {
+    waitCount &+= 1
     guard let task = SimulatedTask.current else { return lock.wait() }
     sleep(task, Wait())
   }
 
   /// The same, for at most `milliseconds`.
   package func wait(milliseconds: Int) {
+    waitCount &+= 1
     guard let task = SimulatedTask.current else { return lock.wait(milliseconds: milliseconds) }
     sleep(task, Wait(until: Deadline(milliseconds: milliseconds).nanoseconds))
+  }
+
+  /// The same, for less than a millisecond.
+  /// - Precondition: the task is not simulated.
+  package func wait(nanoseconds: Int) {
+    waitCount &+= 1
+    lock.wait(nanoseconds: nanoseconds)
   }
 
   /// The same for what may come within microseconds: looks for `wakeAll` for a moment before the thread sleeps, because
@@ -96,7 +108,7 @@ package final class Monitor: Sendable {
   ///   - attention: how many nanoseconds it looks; 50,000 are about what it takes to wake a thread that sleeps.
   /// - Precondition: `wakeAll` is called with the lock held.
   package func waitAttentively(until deadline: Deadline, attention: Int64) {
-    if spin(nanoseconds: attention) { return }
+    if attention > 0, spin(nanoseconds: attention) { return }
     if deadline == .never { wait() } else { wait(until: deadline) }
   }
 
@@ -104,6 +116,7 @@ package final class Monitor: Sendable {
   /// - Returns: whether it came in time.
   package func spin(nanoseconds: Int64) -> Bool {
     guard SimulatedTask.current == nil, SystemLock.hasSeveralProcessors else { return false }
+    waitCount &+= 1
     let seen = wakeCount.load(ordering: .relaxed)
     lock.unlock()
     let end = SystemClock.monotonicNanoseconds() + nanoseconds
@@ -115,6 +128,7 @@ package final class Monitor: Sendable {
 
   /// The same, until a time.
   package func wait(until deadline: Deadline) {
+    waitCount &+= 1
     guard let task = SimulatedTask.current else { return lock.wait(milliseconds: deadline.millisecondsLeft) }
     sleep(task, Wait(until: deadline.nanoseconds))
   }
@@ -125,6 +139,7 @@ package final class Monitor: Sendable {
     for purpose: @autoclosure () -> String, until deadline: Deadline = .never
   ) throws(WaitFailure) {
     if StopFlag.isRaised { throw .stopped }
+    waitCount &+= 1
     guard let task = SimulatedTask.current else {
       return lock.wait(milliseconds: min(Monitor.stepMilliseconds, deadline.millisecondsLeft))
     }

@@ -16,7 +16,7 @@ package enum StopFlag {
     return isSet && !hasGrace
   }
 
-  /// Whether this task was asked to stop, and goes on because it is inside `deferring`.
+  /// Whether this task was asked to stop, and goes on because it is inside an `EngineScope`.
   package static var isDeferred: Bool { isSet && hasGrace }
 
   private static var isSet: Bool { ofThisTask?.pointee.load(ordering: .relaxed) ?? false }
@@ -38,17 +38,6 @@ package enum StopFlag {
     if case .until(let end) = context.pointee.stopGrace { return !end.isOver }
     return false
   }
-
-  /// Lets the calling task go on for two seconds after a request to stop, for work that cannot be taken back.
-  /// - Returns: false inside of such work. Otherwise `endDeferring` has to follow.
-  package static func deferring() -> Bool {
-    let context = TaskContext.current
-    guard case .none = context.pointee.stopGrace else { return false }
-    context.pointee.stopGrace = .unused
-    return true
-  }
-
-  package static func endDeferring() { TaskContext.current.pointee.stopGrace = .none }
 
   /// Runs `body` with `flag` as the stop flag of this task.
   package static func watching<Value: ~Copyable>(_ flag: Flag?, _ body: () throws -> Value) rethrows -> Value {

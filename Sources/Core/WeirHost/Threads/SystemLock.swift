@@ -44,6 +44,9 @@ struct SystemLock: @unchecked Sendable {
   /// The same, no longer than `milliseconds`.
   func wait(milliseconds: Int) { waitForCondition(condition, mutex, milliseconds: milliseconds) }
 
+  /// - Precondition: the time is less than a millisecond.
+  func wait(nanoseconds: Int) { waitForCondition(condition, mutex, milliseconds: 0, nanoseconds: nanoseconds) }
+
   func wakeAll() { pthread_cond_broadcast(condition) }
   func wakeOne() { pthread_cond_signal(condition) }
 

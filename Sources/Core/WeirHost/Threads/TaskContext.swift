@@ -6,7 +6,7 @@ import CLibrary
 struct TaskContext {
   /// Nil when the task cannot be stopped.
   var stopFlag: StopFlag.Flag?
-  /// See `StopFlag.deferring`.
+  /// See `EngineScope`.
   var stopGrace: StopFlag.Grace = .none
   /// Whether the task is inside the body of a parallel loop.
   var isInsideLoop = false
@@ -18,6 +18,8 @@ struct TaskContext {
   var inheritedLocals: [AnyObject?] = []
   /// See `TaskID.heldEngine`.
   var heldEngine: UnsafeRawPointer?
+  /// See `TaskID.zone`.
+  var zone: Unmanaged<AnyObject>?
   /// The task whose parallel loop this thread helps with; nil in all other tasks.
   var leader: UnsafeMutablePointer<TaskContext>?
 
@@ -73,5 +75,11 @@ package struct TaskID: Hashable, Sendable {
   package static var heldEngine: UnsafeMutablePointer<UnsafeRawPointer?> {
     // The context lies on the heap, and never moves.
     withUnsafeMutablePointer(to: &TaskContext.current.pointee.heldEngine) { $0 }
+  }
+
+  /// The time zone of the calling task, which parallel loops and jobs inherit. As `heldEngine`, it counts no
+  /// references, so the code that sets it keeps the object alive.
+  package static var zone: UnsafeMutablePointer<Unmanaged<AnyObject>?> {
+    withUnsafeMutablePointer(to: &TaskContext.current.pointee.zone) { $0 }
   }
 }

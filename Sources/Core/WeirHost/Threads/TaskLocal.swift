@@ -68,6 +68,7 @@ private struct TaskSlot {
 package struct InheritedValues: @unchecked Sendable {
   // Unchecked: as the helpers of a parallel loop, the thread shares these objects with the task.
   private let locals: [AnyObject?]
+  private let zone: AnyObject? = TaskContext.current.pointee.zone?.takeUnretainedValue()
 
   /// Those of the calling task.
   package init() { locals = TaskContext.current.pointee.inheritedLocals }
@@ -76,8 +77,10 @@ package struct InheritedValues: @unchecked Sendable {
   package func whileAdopted<Value>(_ body: () throws -> Value) rethrows -> Value {
     let context = TaskContext.current
     let outer = context.pointee.inheritedLocals
+    let outerZone = context.pointee.zone
     context.pointee.inheritedLocals = locals
-    defer { context.pointee.inheritedLocals = outer }
-    return try body()
+    context.pointee.zone = zone.map(Unmanaged.passUnretained)
+    defer { (context.pointee.inheritedLocals, context.pointee.zone) = (outer, outerZone) }
+    return try withExtendedLifetime(zone, body)
   }
 }

@@ -63,10 +63,12 @@ final class WorkerPool: @unchecked Sendable {
     Self.isInsideLoop = true
     while let loop = nextLoop() {
       TaskContext.current.pointee.inheritedLocals = loop.inheritedLocals
+      TaskContext.current.pointee.zone = loop.zone
       TaskContext.current.pointee.leader = loop.leader
       TaskContext.current.pointee.stopGrace = loop.stopGrace
       StopFlag.watching(loop.stopFlag) { loop.run() }
       TaskContext.current.pointee.leader = nil
+      TaskContext.current.pointee.zone = nil
       TaskContext.current.pointee.inheritedLocals = []
       monitor.withLock {
         loops.removeAll { $0 === loop }
@@ -118,9 +120,10 @@ private final class ParallelLoop: @unchecked Sendable {
   let stopFlag = StopFlag.ofThisTask
   let stopGrace = TaskContext.current.pointee.stopGrace
   let inheritedLocals = TaskContext.current.pointee.inheritedLocals
+  let zone = TaskContext.current.pointee.zone
   let leader = TaskContext.current
   var helpers = 0
-  /// Whether the grace of a helper has ended; see `StopFlag.deferring`.
+  /// Whether the grace of a helper has ended; see `EngineScope`.
   var hasStoppedHelper = false
   /// Nil when the loop is over; a helper may hold the object a little longer.
   var body: ((Int) -> Void)?

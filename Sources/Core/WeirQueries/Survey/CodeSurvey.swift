@@ -74,6 +74,9 @@ package final class CodeSurvey {
   /// Whether rows get only into operations that take them one by one.
   package var isRowwise: Bool { !takesWholes && anchors.isEmpty }
 
+  /// Whether the code has no effect, and gives equal results for equal arguments, apart from its `names` and `targets`.
+  package var isPure: Bool { isImmutable && !computesNames && !called.contains(.unseen) }
+
   /// The texts of the script functions that it has reached, without comments and layout.
   package var definitions: [(name: String, text: String)] {
     calls.values.map { entry -> (name: String, text: String) in

@@ -43,6 +43,10 @@ package enum Shortcut: Int, CaseIterable, Sendable {
   case summaries
   /// The typed instructions of hot loops are translated to machine code.
   case machineCode
+  /// Single rows that wait for a subscription go through its handler together.
+  case joinedRows
+  /// The writer of a slow feed takes its rows through the engines itself, instead of waking a worker.
+  case writerDelivery
 
   package var name: String { "\(self)" }
 

@@ -27,6 +27,9 @@ package final class CachePurge: Sendable {
     if added > 0 { snapshot.keepLast(snapshot.rowCount - count) }
   }
 
+  /// Whether no row goes when the table has so many and gets more, whatever their values are.
+  func keepsAll(rowCount: Int) -> Bool { ageRule == nil && rowCount < rowsMax ?? .max }
+
   func isDue(in snapshot: TableSnapshot, adding rows: [Vector]) throws -> Bool {
     try surplus(snapshot.rowCount, adding: rows.first?.count ?? 0) > 0 || outdated(snapshot, adding: rows) > 0
   }

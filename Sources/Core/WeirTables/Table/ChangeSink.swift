@@ -69,6 +69,13 @@ package protocol RowLog: AnyObject {
   /// - Returns: as `ChangeSink.admit`.
   /// - Throws: to refuse the rows.
   func commit(_ rows: RowChanges, of table: Table, keeping offset: Int) throws -> Bool
+
+  /// Whether it may read new rows from the table later. It never changes.
+  var readsNewRows: Bool { get }
+  /// Calls `append`, which appends rows in place, and takes those.
+  /// - Returns: false, without a call, if the rows have to come by `commit`.
+  /// - Throws: to refuse the rows, and what `append` throws.
+  func grow(_ table: Table, by append: () throws -> AddedRows?) throws -> Bool
 }
 
 /// The pending changes of one table within a transaction. The sink writes them when the transaction ends.

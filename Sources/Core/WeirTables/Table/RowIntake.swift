@@ -39,7 +39,7 @@ extension TableSnapshot {
   /// Whether rows with `count` columns are complete, and make no others go.
   mutating func takesCompleteRows(of count: Int) -> Bool {
     guard hasRareTraits else { return count == columns.count }
-    return cachePurge == nil && takesRows(of: count)
+    return cachePurge?.keepsAll(rowCount: rowCount) != false && takesRows(of: count)
   }
 
   /// Whether rows with `count` columns are complete.

@@ -21,7 +21,7 @@ extension Table {
     }
     return try holdForChange {
       takesRowsInPlace && !(kind.overwrites && hasOutdatedReads)
-        ? try growInPlace { try RowWriter.write(values, count, to: &$0) } : nil
+        ? try growLogged { try RowWriter.write(values, count, to: &$0) } : nil
     }
   }
 
@@ -33,9 +33,43 @@ extension Table {
     guard let count = columns.first?.count, count <= rowsInPlaceMax, takesRowsInPlace else { return nil }
     try TableRules.check(.insert, self)
     return try holdForChange {
-      takesRowsInPlace ? try growInPlace { try RowWriter.append(columns, to: &$0, kind, threads) } : nil
+      takesRowsInPlace ? try growLogged { try RowWriter.append(columns, to: &$0, kind, threads) } : nil
     }
   }
+
+  /// As `growInPlace`, with the consent of the sink.
+  @inline(__always)
+  private func growLogged(_ append: (inout TableSnapshot) throws -> Int?) throws -> Int? {
+    try participants.hasSink ? growThroughSink(append) : growInPlace(append)
+  }
+
+  @inline(never) @_optimize(size)
+  private func growThroughSink(_ append: (inout TableSnapshot) throws -> Int?) throws -> Int? {
+    var count: Int?
+    _ = try sink?.rowLog?.grow(self) {
+      count = try growInPlace(append)
+      return addedRows
+    }
+    return count
+  }
+
+  /// Whether one append of so many rows leaves the same table as appends of their parts. Observers can tell them apart.
+  package func ignoresBatches(adding count: Int) -> Bool {
+    switch kind {
+    case .regular, .keyed, .indexed: return !participants.watchChanges
+    case .stream:
+      return participants.replicator == nil
+        && readInPlace { $0.cachePurge?.keepsAll(rowCount: $0.rowCount + count) != false } == true
+    default: return false
+    }
+  }
+
+  /// Whether an append would wait for no other writer, disk or node at present. An observer may still hold it up.
+  package var isFreeToAppend: Bool {
+    !participants.hasSink && participants.readNewRows && writerLock.present?.isFree != false
+  }
+
+  package var observers: [any ChangeObserver] { participants.observers }
 
   /// Readers wait while rows are written in place: more rows than this make a new snapshot. Few wait for a table that
   /// is one session's own, and a new snapshot has to copy the columns whenever they grow.
@@ -46,8 +80,9 @@ extension Table {
     guard !hasColumnsWithoutNulls else { return false }
     switch kind {
     case .regular, .keyed, .indexed: return !participants.watchChanges
-    // Observers are told of the rows of a transaction at its end.
-    case .stream: return participants.readNewRows && (!isObserved || TableTransaction.ofThisTask == nil)
+    case .stream:
+      // Observers and sinks are told of the rows of a transaction at its end.
+      return participants.readNewRows && (TableTransaction.ofThisTask == nil || !participants.watchChanges)
     default: return false
     }
   }
@@ -104,22 +139,55 @@ private enum RowWriter {
   static func append(
     _ rows: [Vector], to snapshot: inout TableSnapshot, _ kind: TableKind, _ threads: (any Threads)?
   ) throws -> Int? {
-    guard snapshot.key == nil, snapshot.takesCompleteRows(of: rows.count) else { return nil }
-    let values = fit(rows, rows[0].count, snapshot.columns) ? rows : try Table.converted(rows, for: snapshot, kind)
+    guard !snapshot.hasRareTraits || snapshot.key == nil, snapshot.takesCompleteRows(of: rows.count) else { return nil }
+    let fitting: Int? = fittingRowCount(rows, snapshot.columns)
+    if fitting == 1 {
+      try appendOnlyRow(of: rows, to: &snapshot)
+      return 1
+    }
+    let values = fitting != nil ? rows : try Table.converted(rows, for: snapshot, kind)
     let count = values[0].count
     let helpers = count * values.count >= parallelValuesMin ? threads : nil
     try grow(&snapshot, by: count, helpers) { try $0.append(contentsOf: values[$1]) }
     return count
   }
 
-  /// Whether rows have exactly the types of the columns.
-  private static func fit(_ rows: [Vector], _ count: Int, _ columns: [Vector]) -> Bool {
+  /// The number of rows; nil unless they have exactly the types of the columns.
+  @inline(__always)
+  private static func fittingRowCount(_ rows: [Vector], _ columns: [Vector]) -> Int? {
+    let count = withColumn(rows, 0) { $0.count }
     for place in columns.indices {
-      guard rows[place].count == count, rows[place].scalarTag == columns[place].scalarTag,
-        rows[place].storage == columns[place].storage
-      else { return false }
+      let (tag, storage) = withColumn(columns, place) { ($0.scalarTag, $0.storage) }
+      guard withColumn(rows, place, { $0.count == count && $0.scalarTag == tag && $0.storage == storage }) else {
+        return nil
+      }
     }
-    return true
+    return count
+  }
+
+  /// Calls `body` with a column, without counting a reference.
+  @inline(__always)
+  private static func withColumn<Value>(
+    _ columns: [Vector], _ place: Int, _ body: (Vector) throws -> Value
+  ) rethrows -> Value {
+    try columns.withUnsafeBufferPointer { Unmanaged.passUnretained($0[place]) }._withUnsafeGuaranteedRef(body)
+  }
+
+  /// - Precondition: `rows` have one row, of exactly the types of the columns.
+  @inline(__always)
+  private static func appendOnlyRow(of rows: [Vector], to snapshot: inout TableSnapshot) throws {
+    try grow(&snapshot, by: 1) { column, place in
+      try withColumn(rows, place) { row in
+        if column.storage.isFixedWidth {
+          try unsafeDowncast(column, to: FixedVector.self).append(elementAt: row.raw)
+        } else if column.storage == .symbol {
+          try unsafeDowncast(column, to: SymbolVector.self)
+            .append(onlySymbolOf: unsafeDowncast(row, to: SymbolVector.self))
+        } else {
+          try column.append(contentsOf: row)
+        }
+      }
+    }
   }
 
   /// Overwrites the row with the same integer key in place: when the values have exactly the column types and the

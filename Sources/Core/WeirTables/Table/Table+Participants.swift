@@ -77,7 +77,7 @@ extension Table {
   /// Releases the lock, and calls the observers. Within a transaction both wait for its end.
   func endChange() {
     if let rows = takeAddedRows() {
-      for observer in participants.tell(rows, { lock.release() }) { observer.catchUp() }
+      for observer in participants.tell(rows, { usingLock { $0.release() } }) { observer.catchUp() }
       return
     }
     guard newsCount > 0 else { return usingLock { $0.release() } }

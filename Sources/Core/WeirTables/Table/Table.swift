@@ -1,193 +1,6 @@
 import Synchronization
 import WeirHost
 
-/// The key of a table: its columns, and for tables that keep the latest row of a key the columns that order rows in
-/// time.
-package struct TableKey: Sendable, Equatable {
-  package var columns: [String]
-  /// Empty when the row that was written last is kept.
-  package var timeColumns: [String]
-
-  /// - Precondition: `columns` is not empty.
-  package init(_ columns: [String], timeColumns: [String] = []) {
-    self.columns = columns
-    self.timeColumns = timeColumns
-  }
-
-  package func contains(_ name: String) -> Bool { columns.contains(name) }
-
-  mutating func rename(_ changes: [(old: String, new: String)]) {
-    let renamed = { (name: String) in changes.first { $0.old == name }?.new ?? name }
-    columns = columns.map(renamed)
-    timeColumns = timeColumns.map(renamed)
-  }
-
-  /// The indices of the key columns.
-  /// - Throws: `.name` when there is no such column.
-  package func indices(in snapshot: TableSnapshot) throws -> [Int] {
-    try columns.map { try Table.require($0, in: snapshot) }
-  }
-}
-
-/// An immutable state of a table: columns of equal length.
-package struct TableSnapshot: Sendable {
-  package var names: [String]
-  /// `names.count` vectors of `rowCount` elements.
-  package var columns: [Vector]
-  package var rowCount: Int
-  /// The index of the key; nil until it is first needed. Valid only while the rows keep their positions: a change that
-  /// moves rows has to reset it.
-  var index: RowIndexes?
-  /// The offset of the first row in a stream table. Rows keep their offsets when older rows are purged.
-  package internal(set) var firstOffset = 0
-  /// How often rows have lost their positions. Between two versions of a table with equal counts, none has.
-  var moveCount = 0
-  /// Nil while they have their first values.
-  private var rareTraits: RareTraits?
-
-  /// - Throws: `.shape` when the columns differ in length, `.name` when a name occurs twice.
-  package init(names: [String], columns: [Vector]) throws {
-    guard names.count == columns.count else {
-      throw KernelError.shape("\(names.count) names for \(columns.count) columns")
-    }
-    rowCount = columns.first?.count ?? 0
-    for column in columns where column.count != rowCount {
-      throw KernelError.shape("All columns must be of the same length. RefId:S02010")
-        .hinting("got columns of \(rowCount) and \(column.count) values")
-    }
-    var seen: Set<String> = []
-    for name in names where !seen.insert(name).inserted {
-      throw KernelError(.name, "A table cannot contain columns with duplicate name: \(name).RefId: S05017")
-    }
-    self.names = names
-    self.columns = columns
-  }
-
-  /// Skips the checks.
-  /// - Precondition: the names are distinct, the columns have equal length.
-  package init(differentNames names: [String], columns: [Vector]) {
-    self.names = names
-    self.columns = columns
-    rowCount = columns.first?.count ?? 0
-    checkInvariants()
-  }
-
-  /// One column for each name, no name twice, `rowCount` rows in each column, and the columns of the key exist.
-  func checkInvariants() {
-    #if WEIR_INTERNAL_CHECKS
-      precondition(names.count == columns.count, "\(names.count) names for \(columns.count) columns")
-      precondition(Set(names).count == names.count, "a name twice in \(names)")
-      for (name, column) in zip(names, columns) {
-        precondition(column.count == rowCount, "\(name) has \(column.count) of \(rowCount) rows")
-      }
-      for name in key?.columns ?? [] { precondition(columnIndex(name) != nil, "no column for the key \(name)") }
-    #endif
-  }
-
-  /// The index of a column: an exact match, else one that ignores case.
-  package func columnIndex(_ name: String) -> Int? {
-    ColumnFinder.scan(names, for: name)
-  }
-
-  /// The index of a column that has to exist; see `ColumnFinder.matrixColumn` and `aliases`.
-  package func existingColumnIndex(_ name: String) -> Int? {
-    columnIndex(name) ?? ColumnFinder.matrixColumn(name, among: names)
-      ?? ColumnFinder.scan(aliases.map(\.name), for: name).flatMap { columnIndex(aliases[$0].column) }
-  }
-
-  /// The names with `C0` in place of `col0`, where that is the column's own name.
-  package func ownNames(_ written: [String]) -> [String] {
-    written.map { name in
-      guard let index = ColumnFinder.matrixColumn(name, among: names), columnIndex(name) == nil else { return name }
-      return names[index]
-    }
-  }
-
-  /// Keeps the rows with these numbers, in this order.
-  package mutating func keep(_ positions: [Int]) throws {
-    columns = try columns.map { try $0.gather(positions) }
-    rowCount = positions.count
-    moveCount += 1
-    index = nil
-  }
-
-  package mutating func removeAllRows() throws {
-    columns = try columns.map { try $0.emptyLike(capacity: 0) }
-    rowCount = 0
-    moveCount += 1
-    index = nil
-  }
-}
-
-/// What few tables have beside their columns. One object holds it all, so that a copy of a snapshot counts one
-/// reference to it.
-private final class RareTraits: Sendable {
-  struct Values: Sendable {
-    var key: TableKey?
-    var version: SnapshotVersion?
-    var intake = RowIntake()
-    var cachePurge: CachePurge?
-    var isTimeSeries = false
-    var aliases: [(name: String, column: String)] = []
-  }
-
-  let values: Values
-  let firstKeyName: String?
-
-  init(_ values: Values) { (self.values, firstKeyName) = (values, values.key?.columns.first) }
-}
-
-extension TableSnapshot {
-  private mutating func changeTraits(_ change: (inout RareTraits.Values) -> Void) {
-    var values = rareTraits?.values ?? RareTraits.Values()
-    change(&values)
-    rareTraits = RareTraits(values)
-  }
-
-  var hasRareTraits: Bool { rareTraits != nil }
-
-  /// The key; nil for a table without one.
-  package var key: TableKey? {
-    get { rareTraits?.values.key }
-    set { if newValue != key { changeTraits { $0.key = newValue } } }
-  }
-
-  /// The index of the first key column; nil for a table without a key.
-  @inline(__always)
-  var firstKeyIndex: Int? { rareTraits?.firstKeyName.flatMap(columnIndex) }
-
-  /// The version of an MVCC table; nil for other kinds.
-  package var version: SnapshotVersion? {
-    get { rareTraits?.values.version }
-    set { if newValue !== version { changeTraits { $0.version = newValue } } }
-  }
-
-  /// What rows that are added to a stream table may leave out.
-  var intake: RowIntake {
-    get { rareTraits?.values.intake ?? RowIntake() }
-    set { changeTraits { $0.intake = newValue } }
-  }
-
-  /// Which rows a stream table drops from memory; nil for none.
-  var cachePurge: CachePurge? {
-    get { rareTraits?.values.cachePurge }
-    set { if newValue !== cachePurge { changeTraits { $0.cachePurge = newValue } } }
-  }
-  package var dropsRows: Bool { cachePurge != nil }
-
-  /// Further names by which columns can be read. The name of a column comes first.
-  package var aliases: [(name: String, column: String)] {
-    get { rareTraits?.values.aliases ?? [] }
-    set { changeTraits { $0.aliases = newValue } }
-  }
-
-  /// Rows of time-series tables: a null text is shown as null, an empty one as a text, and a CHAR as a number.
-  package var isTimeSeries: Bool {
-    get { rareTraits?.values.isTimeSeries ?? false }
-    set { if newValue != isTimeSeries { changeTraits { $0.isTimeSeries = newValue } } }
-  }
-}
-
 /// The kinds of tables. The raw value is the name in machine-readable output.
 package enum TableKind: String, Sendable {
   case regular = "table"
@@ -229,7 +42,9 @@ package final class Table: HeapObject, Sendable {
   private nonisolated(unsafe) var news: [RowChanges] = []
   /// Rows that the observers read themselves, and have not been told of yet. Accessed by the thread that holds the
   /// lock.
-  private nonisolated(unsafe) var addedRows: AddedRows?
+  private(set) nonisolated(unsafe) var addedRows: AddedRows?
+  /// Nil unless rows were announced since the last purge. Accessed by the thread that holds the lock.
+  private nonisolated(unsafe) var epoch: PurgeEpoch?
   /// Read and written behind the gate.
   private nonisolated(unsafe) var present: TableSnapshot
   /// Identifies the columns and the index of `present` among those of all tables.
@@ -349,7 +164,13 @@ package final class Table: HeapObject, Sendable {
       let names = all.names.count == added.columnCount ? all.names : Array(all.names.prefix(added.columnCount))
       return (names, all.columns.prefix(added.columnCount).map { $0.slice(first, count) })
     }
-    return readInPlace(part) ?? part(snapshot)
+    return readInPlace { added.epoch?.last.map(part) ?? part($0) } ?? part(snapshot(with: added))
+  }
+
+  /// A snapshot that has these rows, although the table may have purged them.
+  private func snapshot(with added: AddedRows) -> TableSnapshot {
+    let latest = snapshot
+    return gate.read { added.epoch?.last } ?? latest
   }
 
   /// Writes the values of the first of these rows.
@@ -363,7 +184,7 @@ package final class Table: HeapObject, Sendable {
       }
       return true
     }
-    _ = readInPlace(read) ?? read(snapshot)
+    _ = readInPlace { added.epoch?.last.map(read) ?? read($0) } ?? read(snapshot(with: added))
   }
 
   /// Takes these rows of another table in the place of its own, if they fit into the memory that it has.
@@ -408,17 +229,28 @@ package final class Table: HeapObject, Sendable {
   /// Whether the column names of a batch pass a test against those of the table. Every append asks this, so the names
   /// that passed last need no lock. False during a transaction.
   package func accepts(_ names: [String], where test: (_ own: [String]) -> Bool) -> Bool {
-    var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-    for var name in names {
-      name.withUTF8 { for byte in $0 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 } }
-      hash = (hash ^ 0x100) &* 0x100_0000_01b3
-    }
+    let hash = Table.hash(names)
     if acceptedNames.load(ordering: .relaxed) == hash { return true }
     return gate.read {
       guard committed == nil, test(present.names) else { return false }
       acceptedNames.store(hash, ordering: .relaxed)
       return true
     }
+  }
+
+  /// Appends the rows of a table whose names have passed `accepts` last.
+  /// - Returns: as `append`; nil, with nothing done, for any other table.
+  package func appendAccepted(_ other: Table) throws -> Int? {
+    let accepted = acceptedNames.load(ordering: .relaxed)
+    guard let columns = other.readInPlace({ Table.hash($0.names) == accepted ? $0.columns : nil }) else { return nil }
+    return try append(columns, on: nil)
+  }
+
+  @inline(__always)
+  private static func hash(_ names: [String]) -> UInt64 {
+    var hash: UInt64 = 0xcbf2_9ce4_8422_2325
+    for index in names.indices { hash = (hash ^ hash >> 29 ^ KeyHash.hash(names[index])) &* 0x100_0000_01b3 }
+    return hash
   }
 
   /// Whether the table is shared between sessions: then writers wait for each other.
@@ -544,6 +376,10 @@ package final class Table: HeapObject, Sendable {
 
   /// - Parameter change: for the observers.
   func publish(_ next: TableSnapshot, _ change: RowChanges? = nil) {
+    if let ending = epoch, next.firstOffset != present.firstOffset {
+      gate.write { ending.last = present }
+      epoch = nil
+    }
     next.checkInvariants()
     let version = next.version?.next()
     write { present in
@@ -570,7 +406,7 @@ package final class Table: HeapObject, Sendable {
     return rows
   }
 
-  /// Appends or overwrites rows in place, and notes those that the observers of a stream table will read.
+  /// Appends or overwrites rows in place, and notes those that the observers and the sink of a stream table will read.
   /// - Parameter append: gives the number of rows, or nil when it did nothing.
   /// - Precondition: the lock is held, and `append` leaves a whole snapshot also when it throws.
   @inline(__always)
@@ -578,8 +414,9 @@ package final class Table: HeapObject, Sendable {
     try write { present in
       let end = present.firstOffset + present.rowCount
       guard let count = try append(&present) else { return nil }
-      if participants.isObserved, count > 0 {
-        addedRows = AddedRows(offsets: end..<end + count, columnCount: present.columns.count)
+      if participants.watchChanges, count > 0 {
+        if present.hasRareTraits, epoch == nil, present.dropsRows { epoch = PurgeEpoch() }
+        addedRows = AddedRows(offsets: end..<end + count, columnCount: present.columns.count, epoch: epoch)
       }
       return count
     }

@@ -36,7 +36,7 @@ package final class TableLock: @unchecked Sendable {
 
   var isHeldByAnother: Bool { lock.isHeldByAnother }
   package var isHeldByThisTask: Bool { lock.isHeldByThisTask }
-  var isFree: Bool { lock.owner == nil }
+  package var isFree: Bool { lock.owner == nil }
 
   /// Runs `body` with the lock held.
   ///

@@ -13,32 +13,13 @@ package protocol ChangeObserver: AnyObject, Sendable {
   /// Whether the observer reads new rows of a stream table itself. Then it is told of most of them by `tableDidGrow`.
   var readsNewRows: Bool { get }
 
-  /// Called instead of `tableDidChange` for rows that a stream table has got. The table keeps them where they are.
+  /// Called instead of `tableDidChange` for rows that a stream table has got. `Table.rows` reads them.
   func tableDidGrow(by rows: AddedRows)
 }
 
 extension ChangeObserver {
   package var readsNewRows: Bool { false }
   package func tableDidGrow(by rows: AddedRows) {}
-}
-
-/// Where rows that were appended to a stream table lie.
-package struct AddedRows: Sendable {
-  package let offsets: Range<Int>
-  /// The number of columns at that time. Later columns stand behind them.
-  package let columnCount: Int
-
-  /// These rows and others that follow them; nil when those do not, or have other columns.
-  package func joined(_ next: AddedRows) -> AddedRows? {
-    guard next.offsets.lowerBound == offsets.upperBound, next.columnCount == columnCount else { return nil }
-    return AddedRows(offsets: offsets.lowerBound..<next.offsets.upperBound, columnCount: columnCount)
-  }
-
-  /// The rows between these and `end`; nil when there are none.
-  package func followed(upTo end: Int) -> AddedRows? {
-    guard end > offsets.upperBound else { return nil }
-    return AddedRows(offsets: offsets.upperBound..<end, columnCount: columnCount)
-  }
 }
 
 /// Adds the rows of a replicated table. Each replica gets them by `Table.applyReplicated`, in the same order.
@@ -83,7 +64,7 @@ package struct TableParticipants: ~Copyable, Sendable {
     static let observer = Roles(rawValue: 2)
     static let preparation = Roles(rawValue: 4)
     static let replicator = Roles(rawValue: 8)
-    /// An observer that does not read new rows itself.
+    /// An observer or a sink that does not read new rows itself.
     static let receiver = Roles(rawValue: 16)
   }
 
@@ -108,6 +89,7 @@ package struct TableParticipants: ~Copyable, Sendable {
     if members.sink != nil { roles.insert(.sink) }
     if !members.observers.isEmpty { roles.insert(.observer) }
     if members.receiverCount > 0 { roles.insert(.receiver) }
+    if let sink = members.sink, sink.rowLog?.readsNewRows != true { roles.insert(.receiver) }
     if members.preparation != nil { roles.insert(.preparation) }
     if members.replicator != nil { roles.insert(.replicator) }
     return roles
@@ -138,7 +120,8 @@ package struct TableParticipants: ~Copyable, Sendable {
   /// Whether there is a sink or an observer.
   var watchChanges: Bool { has([.sink, .observer]) }
   /// Whether rows that are appended to a stream table have to be handed to nobody.
-  var readNewRows: Bool { !has([.sink, .replicator, .receiver]) }
+  var readNewRows: Bool { !has([.replicator, .receiver]) }
+  var hasSink: Bool { has(.sink) }
 
   func attach(_ sink: (any ChangeSink)?) { change { $0.sink = sink } }
   func attach(_ replicator: any RowReplicator) { change { $0.replicator = replicator } }

@@ -21,7 +21,22 @@ package final class SessionZone: Sendable {
   }
 
   /// The zone of the session that the calling task works for.
-  package static let ofTask: TaskLocal<SessionZone> = TaskLocal(isInherited: true)
+  package static var ofTask: OfTask { OfTask() }
+
+  /// `TaskID.zone` with the interface of a `TaskLocal`.
+  package struct OfTask {
+    package var value: SessionZone? {
+      TaskID.zone.pointee.map { unsafeDowncast($0.takeUnretainedValue(), to: SessionZone.self) }
+    }
+
+    package func withValue<Result: ~Copyable>(_ zone: SessionZone, _ body: () throws -> Result) rethrows -> Result {
+      let slot: UnsafeMutablePointer<Unmanaged<AnyObject>?> = TaskID.zone
+      let outer: Unmanaged<AnyObject>? = slot.pointee
+      slot.pointee = .passUnretained(zone)
+      defer { withExtendedLifetime(zone) { slot.pointee = outer } }
+      return try body()
+    }
+  }
 
   private let state: Mutex<State>
   /// Spares the threads that parse strings the lock, once the zone is known to be UTC.

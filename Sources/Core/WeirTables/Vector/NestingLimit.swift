@@ -28,6 +28,9 @@ package enum NestingLimit {
   /// Whether what a call has begun, such as the parser of a text, has used half of what is kept for it.
   package static var isNearStackEnd: Bool { weir_frame_address() < weir_stack_lowest_address() + reserve / 2 }
 
+  /// Whether the stack of the calling thread has so many free bytes.
+  package static func hasStack(bytes: UInt) -> Bool { weir_frame_address() >= weir_stack_lowest_address() + bytes }
+
   /// Kept for what runs below a call: kernels, parser, display, the release of deep structures. Of a small stack, as
   /// threads of macOS have it, that is a quarter.
   private static var reserve: UInt { min(512 << 10, UInt(weir_stack_size()) / 4) }

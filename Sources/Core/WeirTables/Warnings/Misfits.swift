@@ -27,6 +27,14 @@ package final class Misfits {
   @inline(__always)
   package func collecting<Value>(_ body: () throws -> Value) rethrows -> Value { try Self.ofTask.withValue(self, body) }
 
+  /// Runs writes that fail as a whole, because the caller repeats them in parts.
+  package static func refusing(_ body: () throws -> Void) rethrows {
+    let outer: Misfits? = ofTask.value
+    ofTask.value = nil
+    defer { ofTask.value = outer }
+    try body()
+  }
+
   /// Returns the number of rows and the last error, and forgets them; nil without any rows.
   package func take() -> (count: Int, error: KernelError)? {
     guard let last = groups.last else { return nil }

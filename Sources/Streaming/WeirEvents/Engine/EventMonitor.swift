@@ -5,7 +5,7 @@ import WeirTables
 
 /// One instance of a monitor class in a sub-engine, with its listeners. While its code runs, it is the session's
 /// `engineScope`.
-final class EventMonitor: EngineScope, @unchecked Sendable {
+final class EventMonitor: EngineNamespace, @unchecked Sendable {
   // Unchecked: the lock of the engine guards what changes.
   let subEngine: SubEngine
   /// The order of creation within the sub-engine.

@@ -19,6 +19,8 @@ final class DataflowGraph {
   private var readers: [DataflowTargets.Address: [PipelineNode]] = [:]
   private var writers: [DataflowTargets.Address: [Int: PipelineNode]] = [:]
   private var lastNumber: Int = 0
+  /// Counts the changes of the nodes and edges, and of the facts about them.
+  var version: Int = 0
 
   /// In the order of creation.
   var nodes: [PipelineNode] { Array(nodesByNumber.values).sorted { $0.number < $1.number } }
@@ -27,6 +29,7 @@ final class DataflowGraph {
 
   func add(_ node: PipelineNode) {
     lastNumber += 1
+    version += 1
     node.number = lastNumber
     nodesByNumber[node.number] = node
     for address in node.addresses { readers[address, default: []].append(node) }
@@ -35,6 +38,7 @@ final class DataflowGraph {
   }
 
   func remove(_ node: PipelineNode) {
+    version += 1
     nodesByNumber[node.number] = nil
     for address in node.addresses {
       readers[address]?.removeAll { $0 === node }
@@ -57,6 +61,7 @@ final class DataflowGraph {
       $0.certainty != .computed && receiver.addresses.contains($0.address)
     }
     guard !isKnown, sender !== receiver else { return }
+    version += 1
     sender.targets.all.append(DataflowTargets.Target(address: receiver.identity, certainty: .certain))
     writers[receiver.identity, default: [:]][sender.number] = sender
     checkInvariants(around: sender)

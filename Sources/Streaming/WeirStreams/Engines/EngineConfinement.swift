@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -28,12 +29,14 @@ struct EngineConfinement {
 
 extension StreamEngine {
   /// Checks a change of the metrics or rules. They run under the policy of the engine's creator, so a restricted
-  /// session changes only the engines of its own policy.
+  /// session changes only the engines of its own policy. Nothing is known about the new code.
   /// - Throws: `<NoPrivilege>`
   func requireNewCode(from session: SessionContext) throws {
     try requireReadableInput()
     if session.restriction !== confinement?.policy {
       try session.requireUnrestricted(to: "change the engine `\(name)` of another session")
     }
+    hasPureCode.store(false, ordering: .relaxed)
+    pipelineNode.hub.monitor.withLock { graph.dataflow.version += 1 }
   }
 }

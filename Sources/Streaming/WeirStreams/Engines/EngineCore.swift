@@ -37,6 +37,14 @@ protocol EngineCore: AnyObject {
   /// - Returns: false when `take` has to finish the batch; that must be the next call.
   func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool
 
+  /// Whether any batch gives the results of its single rows in their order, provided that the metrics are pure. Such a
+  /// core calls `EngineResults.attribute` for all results. It never changes.
+  var ignoresBatches: Bool { get }
+  /// The number of rows from `first` on that `take` may get as one batch; nil if it never takes several.
+  func joinableRowCount(of rows: TableSnapshot, from first: Int) -> Int?
+  /// The core itself, if it is a join that may get the messages of both inputs at once.
+  var turnTaker: (any TurnTakingJoin)? { get }
+
   /// Adds what open windows have so far to the results, and ends them.
   func showUnfinished(_ results: EngineResults) throws
 
@@ -59,6 +67,11 @@ extension EngineCore {
   var takesRows: Bool { false }
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome { .refused }
   func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool { false }
+  var ignoresBatches: Bool { false }
+  func joinableRowCount(of rows: TableSnapshot, from first: Int) -> Int? {
+    ignoresBatches ? rows.rowCount - first : nil
+  }
+  var turnTaker: (any TurnTakingJoin)? { nil }
   func showUnfinished(_ results: EngineResults) throws {}
   var readableRows: TableSnapshot? { nil }
   var usesClock: Bool { false }
@@ -79,6 +92,8 @@ enum RowOutcome {
   /// Nothing was done: `take` has to get the row.
   case refused
   case noResult
+  /// The states have taken the row, and a later step has failed.
+  case failed(any Error)
   /// One row of results, valid until the core gets the next row.
   case result(UnsafePointer<Cell>, count: Int)
 }
@@ -167,6 +182,7 @@ final class EngineResults {
 
   func removeAll() {
     failures.removeAll()
+    if isAttributing { beginAttributing() }
     guard !columns.isEmpty else { return }
     columns = []
     isOwn = false
@@ -177,4 +193,48 @@ final class EngineResults {
   let failures = MetricFailures()
   /// Nil unless the engine's graph has a dead-letter table.
   var rejected: RejectedRows?
+
+  // MARK: Causes
+
+  /// Whether the batch is made of `JoinedMessages`.
+  private(set) var isAttributing = false
+  /// For each result, the row of the batch that has caused it. A join names its turns instead.
+  private(set) var causes: [Int] = []
+  private(set) var failedCauses: [(row: Int, error: any Error)] = []
+  /// The position in the batch of the first row that the core has got.
+  var firstRow = 0
+
+  func beginAttributing() {
+    isAttributing = true
+    failures.log = []
+    causes.removeAll(keepingCapacity: true)
+    (failedCauses, firstRow) = ([], 0)
+  }
+
+  /// Forgets the results and the failures.
+  func endAttributing() {
+    isAttributing = false
+    failures.log = nil
+    removeAll()
+  }
+
+  /// Records the causes of the items that the core has just computed, such as rows, windows or pairs.
+  /// - Parameters:
+  ///   - rows: the cause of each item.
+  ///   - kept: the items that have given a result; nil for all that have not failed.
+  @inline(never)
+  func attribute(to rows: [Int], kept: [Int]? = nil) {
+    let log = exchange(&failures.log, with: []) ?? []
+    for (item, error) in log { failedCauses.append((firstRow + rows[item ?? 0], error)) }
+    var failed = log[...]
+    for item in kept ?? Array(rows.indices) {
+      if kept == nil, failed.first?.item == item { failed.removeFirst() } else { causes.append(firstRow + rows[item]) }
+    }
+  }
+
+  /// Ends a row that the core has got by itself, and attributes its error to it.
+  func endRow() {
+    if isAttributing { attribute(to: [0], kept: []) }
+    firstRow = 0
+  }
 }

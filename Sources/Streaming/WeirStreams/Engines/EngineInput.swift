@@ -24,8 +24,11 @@ final class EngineInput: HeapObject, RowTarget, TextRepresentable, @unchecked Se
   func columnShape() throws -> TableSnapshot { widerShape ?? engine.shape(ofInput: index) }
 
   func append(_ columns: [Vector]) throws -> Int {
-    guard ignoredCount > 0 else { return try engine.append(columns, input: index) }
-    return try engine.append(Array(columns.prefix(engine.shape(ofInput: index).columns.count)), input: index)
+    try engine.append(ownColumns(of: columns), input: index)
+  }
+
+  func ownColumns(of columns: [Vector]) -> [Vector] {
+    ignoredCount > 0 ? Array(columns.prefix(engine.shape(ofInput: index).columns.count)) : columns
   }
 
   func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {

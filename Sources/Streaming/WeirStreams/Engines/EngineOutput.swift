@@ -81,9 +81,14 @@ final class EngineOutput {
   var callsHandler: Bool { if case .function = receiver { true } else { false } }
 
   /// The table in memory that takes results; nil for another engine, a function, and a table that others change.
-  private let table: Table?
+  let table: Table?
   /// The input of the engine that takes results.
-  private let input: EngineInput?
+  let input: EngineInput?
+  /// Whether the results go unchanged to a table, or to an engine of the same owner.
+  var isPlain: Bool {
+    guard case .table = receiver, !isTimed, !isSynced else { return false }
+    return input != nil ? gate == nil : table != nil || target?.cell.rowTarget is TableWriter
+  }
 
   /// Whether the results go to a table that stores them without a conversion.
   func hasTypes(of core: any EngineCore) -> Bool {

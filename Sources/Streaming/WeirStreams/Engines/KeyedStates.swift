@@ -18,6 +18,8 @@ final class KeyedStates {
   let scalars: ScalarProgram?
   private var groups: StateGroups
   var purging: StatePurging?
+  /// See `RowProgramBuilder.ignoresBatches`.
+  let ignoresBatches: Bool
 
   /// - Parameters:
   ///   - filter: computed behind the metrics.
@@ -30,7 +32,9 @@ final class KeyedStates {
     groups = try StateGroups(keyColumns.map { shape.columns[$0] })
     let builder = try RowProgramBuilder(shape, author: session)
     samples = try definition.metrics.flatMap { try builder.add($0) }
-    if let filter, try builder.add(filter).count != 1 { throw KernelError.value("`filter` must be one condition") }
+    let conditions: [Vector]? = try filter.map(builder.add)
+    guard conditions?.count ?? 1 == 1 else { throw KernelError.value("`filter` must be one condition") }
+    ignoresBatches = builder.ignoresBatches && conditions?[0].type ?? .bool == .bool
     program = builder.program()
     scalars = try builder.scalarForm(of: program)
   }

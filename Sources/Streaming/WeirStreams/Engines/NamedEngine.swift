@@ -41,12 +41,12 @@ package protocol ReportingEngine: NamedEngine {
 }
 
 /// The owner of the engines that a monitor of event processing makes.
-package protocol EngineScope: AnyObject {
+package protocol EngineNamespace: AnyObject {
   var board: EngineBoard { get }
   /// A function that any session may call. It runs `handler` in the monitor's session, under its engine's lock.
   func confined(_ handler: Function) -> Function
 }
 
 extension SessionContext {
-  var scope: (any EngineScope)? { engineScope.flatMap { $0 as? any EngineScope } }
+  var scope: (any EngineNamespace)? { engineScope.flatMap { $0 as? any EngineNamespace } }
 }

@@ -73,9 +73,12 @@ final class ReactiveStateCore: SavedCore {
       kept = rows.withoutFailures(kept)
       try part.purging?.take(values, rows.groups, without: rows.failedRows)
     }
+    if results.isAttributing { results.attribute(to: Array(0..<rows.rowCount), kept: kept) }
     try results.add(try kept.map { kept in try values.map { try $0.gather(kept) } } ?? values)
     try purge(at: clock)
   }
+
+  var ignoresBatches: Bool { parts.count == 1 && parts[0].ignoresBatches && purgeInterval == nil }
 
   var takesRows: Bool { scalarRows != nil }
 

@@ -31,13 +31,22 @@ final class ScalarRows {
   @inline(__always)
   func take(_ row: UnsafePointer<Cell>) throws -> RowOutcome {
     guard try program.load(row) else { return .refused }
-    try program.run(group: try states.slot(of: values))
+    let group: Int = try states.slot(of: values)
+    do { try program.run(group: group) } catch { return try outcome(failedBy: error) }
     if let filterSlot, !values[filterSlot].isTrue {
       try requireCondition(values[filterSlot])
       return .noResult
     }
     for index in outputSlots.indices { (output + index).initialize(to: Cell(owning: values[outputSlots[index]].raw)) }
     return .result(output, count: outputSlots.count)
+  }
+
+  /// A row that has changed no state is left to a batch, so that it is refused in one way.
+  @inline(never)
+  private func outcome(failedBy error: any Error) throws -> RowOutcome {
+    if exchange(&program.hasDroppedResult, with: false) { return .failed(error) }
+    guard states.ignoresBatches, FailureClass(of: error) == .rejected else { throw error }
+    return .refused
   }
 
   /// - Throws: the error of a batch whose filter gives no condition.

@@ -34,6 +34,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     var callTexts: [String] = []
     var checks: EngineChecks?
     var dummyTable: DummyTable?
+    /// See `CodeSurvey.isSelfContained`.
+    var hasPureCode = false
   }
 
   /// What `getStreamEngineStat` shows.
@@ -57,13 +59,13 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let settings: [String: EmbeddedValue]
   let core: any EngineCore
   private let inputs: [TableSnapshot]
-  private let output: EngineOutput
+  let output: EngineOutput
   let pipeline: String?
   let snapshots: EngineSnapshots?
   let pipelineNode: PipelineNode
   let graph: PipelineSet
   /// Nil unless it is a step of a stream graph.
-  private let rounds: GraphRounds?
+  let rounds: GraphRounds?
   private let isOfGraph: Bool = PipelineOwner.builder != nil
   let lanes: [DispatchLane]
   /// Nil unless its core is an `OrderedJoin`.
@@ -94,7 +96,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let clock: any Clock
   private let threads: any Threads
   /// Knows its task, so that an engine that feeds itself gets an error and does not wait for ever.
-  private let lock = TableLock()
+  let lock = TableLock()
   var rowCounts: [Int]
   /// For each input.
   private var singleRows: [SingleRow?]
@@ -105,7 +107,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private let takesScalars: Bool
   private let results = EngineResults()
   /// Nil unless it is a step of a stream graph.
-  private let rejected: RejectedRows?
+  let rejected: RejectedRows?
   private let waits = PostponedWaits()
   let lastError = Mutex("")
   /// See `EngineCore.wakeTime`; `Int64.max` for never.
@@ -115,6 +117,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// Nil when none is open.
   var checks: EngineChecks?
   let dummyTable: DummyTable?
+  /// Whether `checks` has to see the windows after each of the first rows.
+  let checksWindows: Atomic<Bool>
+  /// See `Definition.hasPureCode`. New metrics or rules reset it.
+  let hasPureCode: Atomic<Bool>
   /// Whether it has got a batch that was empty or did not fit, so that the script has not forgotten to feed it.
   let hasUncountedBatch = Atomic(false)
   /// The count of dropped rows above which there is a warning; `Int.max` after it.
@@ -128,13 +134,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let confinement: EngineConfinement?
   /// The time zone of the creator, which holds whichever session brings the rows.
   private let zone: SessionZone
-  /// A copy of the static property, whose lazy initialisation each row would test.
-  private let zoneOfTask: TaskLocal<SessionZone> = SessionZone.ofTask
   /// The creator's name, or the administrator's once the creator's account is deleted.
-  private let owner: @Sendable () -> String
-  private let lineage = RowLineage()
+  let owner: @Sendable () -> String
+  let lineage = RowLineage()
   /// Whether other users need a right for it: after `addAccessControl`, and with `--require-grants`.
-  private let isProtected: Atomic<Bool>
+  let isProtected: Atomic<Bool>
 
   /// Never called; the compiler would make one that calls itself.
   override init() { preconditionFailure("an engine is made from its definition") }
@@ -173,6 +177,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     board = EngineBoard.of(session)
     origin = definition.origin
     (checks, dummyTable) = (definition.checks, definition.dummyTable)
+    checksWindows = Atomic(definition.checks?.shortWindow != nil)
+    hasPureCode = Atomic(definition.hasPureCode && !(core is any RoutingCore) && lanes.isEmpty)
     rowCounts = definition.inputs.map { _ in 0 }
     singleRows = definition.inputs.map { _ in nil }
     scalarTypes = definition.inputs.map(ScalarTypes.init)
@@ -217,33 +223,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private func memoryUsed() throws -> Int? {
     guard core is any SavedCore else { return nil }
     return try states?.encode().reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }
-  }
-
-  // MARK: Rights
-
-  /// The engine in `grant` and `deny`, where it has the rights of a shared table.
-  var secured: SecuredObject {
-    var object = SecuredObject(.shared, table: name)
-    object.sharer = owner()
-    return object
-  }
-
-  func protect() {
-    isProtected.store(true, ordering: .relaxed)
-    recipe?.creation.isProtected.store(true, ordering: .relaxed)
-  }
-
-  /// - Throws: `.value` if the engine is protected, and the user of the task lacks the right.
-  @inline(__always)
-  func require(_ access: TableAccess) throws {
-    if access != .read { try TableTransaction.requireNoStrictOne(toChange: "a stream engine") }
-    if isProtected.load(ordering: .relaxed) { try requireRight(access) }
-  }
-
-  @inline(never)
-  private func requireRight(_ access: TableAccess) throws {
-    guard let caller = Principal.current, let users = caller.policy as? UserDirectory else { return }
-    if let refusal = try users.refusal(access, to: secured, for: caller.identity, isProtected: true) { throw refusal }
   }
 
   // MARK: Rows
@@ -333,6 +312,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     }
   }
 
+  /// `takeBatch` for other files.
+  @inline(never)
+  func takeWhole(_ rows: TableSnapshot, _ results: EngineResults) throws { try takeBatch(rows, input: 0, results) }
+
   /// Takes a batch again, without the rows on which the core has failed before. A join needs all rows, because it has
   /// kept the failed ones.
   @inline(never)
@@ -386,6 +369,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         try rejected?.repeatFailure(index, of: rows, reason)
         continue
       }
+      results.firstRow = index
+      defer { results.endRow() }
       do { try core.take(row, input: input, at: clock, results) } catch {
         let failure: FailureClass = FailureClass(of: error)
         guard let rejected, failure.needsDeadLetters else {
@@ -467,12 +452,22 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       }
       rowCounts[0] += 1
       if snapshots?.took(1, message: message) == true { pipelineNode.isDue.store(true, ordering: .relaxed) }
+      if case .failed(let error) = outcome { try dropResult(of: values, failedBy: error) }
       guard case .result(let row, let count) = outcome else { return nil }
       do { return try waits.collecting { try output.write(row, count: count, of: core, clock) } } catch {
         throw noting(failedOutput: error)
       }
     }
     return isTaken
+  }
+
+  /// Throws the error that a batch has for a row without a result.
+  @inline(never)
+  private func dropResult(of values: UnsafePointer<Cell>, failedBy error: any Error) throws {
+    try rejected?.writeResult(of: values, failedBy: error)
+    let failures = MetricFailures()
+    try failures.note(error)
+    try failures.throwFirst()
   }
 
   /// - Returns: false, with nothing done, for values that are not one element each.
@@ -521,7 +516,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// - Parameter input: the input whose dead letters get the rows that do not fit; nil for none.
-  private func rows(_ columns: [Vector], of shape: TableSnapshot, input: Int? = nil) throws -> TableSnapshot {
+  func rows(_ columns: [Vector], of shape: TableSnapshot, input: Int? = nil) throws -> TableSnapshot {
     guard columns.count == shape.columns.count else {
       throw KernelError.shape("the engine '\(name)' expects \(shape.columns.count) columns, got \(columns.count)")
     }
@@ -652,9 +647,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       let hasAccounts: Bool = AccessGate.isActive
       let outer: RowLineage? = hasAccounts ? lineage.becomeCurrent() : nil
       defer { if hasAccounts { RowLineage.ofTask.value = outer } }
-      full = try zoneOfTask.withValue(zone) {
-        try visits ? visiting { try whole(body) } : hold { try whole(body) }
-      }
+      full = try visits ? visiting { try whole(body) } : hold { try whole(body) }
     } catch {
       note(error)
       throw error
@@ -668,8 +661,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   @inline(__always)
   private func whole(_ batch: () throws -> PostponedWaits.Collected?) throws -> PostponedWaits.Collected? {
     if refusal != nil { try refuse() }
-    let defers: Bool = !isOfGraph && StopFlag.deferring()
-    defer { if defers { StopFlag.endDeferring() } }
+    let scope = EngineScope(zone: .passUnretained(zone), defersStop: !isOfGraph)
+    defer { scope.end() }
     return try batch()
   }
 
@@ -678,7 +671,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// Refuses further rows if a stop has kept results from the output, whose rows the states have taken.
   @inline(never)
-  private func noting(failedOutput error: any Error) -> any Error {
+  func noting(failedOutput error: any Error) -> any Error {
     if ScriptError(error, at: .none).kind == .interrupted, states != nil, !isOfGraph {
       refusal = KernelError.value("the engine `\(name)` takes no more rows, because a stop has lost results")
     }
@@ -723,7 +716,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     return full
   }
 
-  private func run(rowCount: Int, _ step: (EngineResults) throws -> Void) throws {
+  @inline(never)
+  func run(rowCount: Int, _ step: (EngineResults) throws -> Void) throws {
     try run(rowCount: rowCount, { false }, otherwise: step)
   }
 
@@ -737,7 +731,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       drop.kind, "the engine `\(name)` drops rows \(drop.rows), and counts them as `numDropped`", hint: drop.hint)
   }
 
-  private func note(_ error: any Error) {
+  func note(_ error: any Error) {
     let failure = ScriptError(error, at: .none)
     lastError.withLock { $0 = failure.text }
     pipelineNode.noteFailedRows(failure)

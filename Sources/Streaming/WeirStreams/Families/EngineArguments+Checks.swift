@@ -1,3 +1,4 @@
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -50,5 +51,21 @@ extension Call {
       checks.shortWindow = (parameter, length)
     }
     return checks.isDone ? nil : checks
+  }
+}
+
+extension Call {
+  /// Whether the metrics, filters and functions among the arguments of a new engine are self-contained.
+  @inline(never)
+  func hasPureCode(over inputs: [TableSnapshot]) -> Bool {
+    var tables: [Int] = []
+    for name in ["dummyTable", "outputTable", "leftTable", "rightTable"] where hasParameter(name) {
+      tables.append(index(of: name))
+    }
+    let survey: CodeSurvey = CodeSurvey(in: session)
+    for index in 0..<count where !tables.contains(index) {
+      if has(index), self[index].stringValue == nil { survey.add(self[index]) }
+    }
+    return survey.isSelfContained(over: inputs, in: session)
   }
 }

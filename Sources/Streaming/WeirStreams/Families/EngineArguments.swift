@@ -57,6 +57,7 @@ extension Call {
     }
     definition.checks = try inputs.first.flatMap { try checks(of: made, kind, over: $0, at: span) }
     if isGiven("dummyTable") { definition.dummyTable = self[index(of: "dummyTable")].table.map(DummyTable.init) }
+    definition.hasPureCode = kind != .reactiveStateless && hasPureCode(over: inputs)
     let engine = try StreamEngine(definition, made, in: session)
     if !handsOn { try checkOutputOrder(of: engine.core, metrics: texts, timing: isTimed ? timing : .none, at: span) }
     if isGiven("updateTime"), EngineRequest.of(name) == nil, let table = output.target?.cell.table,

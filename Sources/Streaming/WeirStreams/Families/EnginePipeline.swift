@@ -207,6 +207,7 @@ struct EnginePipeline {
       var definition = StreamEngine.Definition(
         name: "\(name)\(index)", kind: part.kind, inputs: [part.input], output: output, origin: origin)
       (definition.metrics, definition.pipeline) = (part.metrics, name)
+      definition.hasPureCode = call.hasPureCode(over: [parts[0].input])
       if part.kind == .crossSectional {
         definition.checks = try call.checks(of: part.core, part.kind, over: parts[0].input, at: span)
       }

@@ -26,6 +26,9 @@ final class WriteQueue: Sendable {
   /// - Throws: `.io` while the disk refuses the rows that came before, `.interrupted`. Then these are not added.
   func add(_ rows: QueuedBlock, keeping offset: Int) throws { try worker.add(rows, keeping: offset, to: self) }
 
+  /// As `add`, for rows that `append` appends to a table in place. The table keeps them until they are written.
+  func add(to table: Table, by append: () throws -> AddedRows?) throws { try worker.add(to: self, table, by: append) }
+
   /// Waits until everything is written.
   /// - Throws: `.io` when the disk refuses it, `.interrupted`.
   func drain() throws { try worker.drain(self) }
@@ -70,6 +73,8 @@ final class PersistenceWorker: @unchecked Sendable {
     var isDue = false
     /// Whether the thread, or a task that waits for them, is writing the first blocks.
     var isWriting = false
+    /// The number of these blocks.
+    var writtenCount = 0
     /// Whether the last write has failed.
     var isRefused = false
     /// Whether a task waits for results that are held.
@@ -87,7 +92,7 @@ final class PersistenceWorker: @unchecked Sendable {
   }
 
   /// The first blocks of a queue, with the positions that they bring.
-  private typealias Write = (blocks: [MessageBlock], positions: WritePositions)
+  private typealias Write = (blocks: [QueuedBlock], positions: WritePositions)
 
   struct Status {
     let number: Int
@@ -154,6 +159,24 @@ final class PersistenceWorker: @unchecked Sendable {
       }
       // The journal wakes the thread, unless it has the entry already.
       if !isLingering, !rows.isHeld(isUrged: true) { monitor.wakeAll() }
+    }
+  }
+
+  fileprivate func add(to queue: WriteQueue, _ table: Table, by append: () throws -> AddedRows?) throws {
+    try monitor.withLock {
+      if place(of: queue).map({ entries[$0].failure == nil && entries[$0].blocks.rowCount < queueRowsMax }) != true {
+        try wait(for: queue) { $0.blocks.rowCount < queueRowsMax }
+      }
+      guard let place = place(of: queue), var rows = try append().map(WaitingRows.init) else { return }
+      rows.isMerged = true
+      // A block that is being written must not grow, and one write has a limited size.
+      let joins =
+        entries[place].blocks.count > (entries[place].isWriting ? entries[place].writtenCount : 0)
+        && rows.offsets.lowerBound % Self.rowsTogether >= rows.rowCount
+      let wasEmpty = entries[place].blocks.isEmpty
+      entries[place].blocks.append(QueuedBlock(rows: rows, table: table), joins: joins)
+      entries[place].origins.add(RowOrigin.current, at: rows.offsets.lowerBound)
+      if !isLingering, wasEmpty { monitor.wakeAll() }
     }
   }
 
@@ -302,7 +325,7 @@ final class PersistenceWorker: @unchecked Sendable {
 
   private func write(_ rows: Write, to queue: WriteQueue) {
     var failure: KernelError?
-    do { try queue.files.append(try MessageBlock.joined(rows.blocks), with: rows.positions) } catch {
+    do { try queue.files.append(try MessageBlock.joined(rows.blocks.map(\.block)), with: rows.positions) } catch {
       failure = KernelError(converting: error)
     }
     end(queue, rows.blocks, failure)
@@ -338,23 +361,24 @@ final class PersistenceWorker: @unchecked Sendable {
     entries[place].isWriting = true
     let isUrged: Bool = exchange(&entries[place].isUrged, with: false)
     let waiting: ArraySlice<QueuedBlock> = entries[place].blocks.waiting
-    var (together, rowCount) = ([MessageBlock](), 0)
+    var (together, rowCount) = ([QueuedBlock](), 0)
     for block in waiting {
       if let first = together.first,
-        rowCount >= Self.rowsTogether || first.names != block.rows.names || block.isHeld(isUrged: isUrged)
+        rowCount >= Self.rowsTogether || !first.rows.hasColumns(of: block.rows) || block.isHeld(isUrged: isUrged)
       {
         break
       }
-      together.append(block.rows)
+      together.append(block)
       rowCount += block.rowCount
     }
+    entries[place].writtenCount = together.count
     let later: ArraySlice<QueuedBlock> = waiting.dropFirst(together.count)
     return (together, QueuedBlock.positions(after: waiting.prefix(together.count), before: later))
   }
 
   private static let rowsTogether = 1 << 16
 
-  private func end(_ queue: WriteQueue, _ blocks: [MessageBlock], _ failure: KernelError?) {
+  private func end(_ queue: WriteQueue, _ blocks: [QueuedBlock], _ failure: KernelError?) {
     if let failure {
       let report = "the rows of \(queue.name) from \(blocks[0].offsets.lowerBound) on are not written: \(failure.text)"
       retries.noteFailure(of: queue.part, report) { [self] in retry(queue) }

@@ -4,7 +4,9 @@ import WeirTables
 
 /// Rows that wait for a `PersistenceWorker`.
 struct QueuedBlock: QueuedRows {
-  let rows: MessageBlock
+  var rows: WaitingRows
+  /// The table that has the rows; nil if `rows` is a block.
+  var table: Table?
   /// Empty unless they are results of a pipeline.
   var marks: [WriteMark] = []
   var round: WriteRound?
@@ -16,7 +18,14 @@ struct QueuedBlock: QueuedRows {
   var rowCount: Int { rows.rowCount }
   var arrival: Int { 0 }
 
-  mutating func absorb(_ next: QueuedBlock) -> Bool { false }
+  /// Rows that stay in the table have no marks.
+  mutating func absorb(_ next: QueuedBlock) -> Bool { rows.absorb(next.rows) }
+
+  var block: MessageBlock {
+    if case .block(let block) = rows.source { return block }
+    guard let table else { preconditionFailure("queued rows without their table") }
+    return rows.block(of: table)
+  }
 
   /// Whether it has to wait. The changes of a handler also wait for the end of their round, so that the table has
   /// all of them or none, unless a task needs them before.

@@ -75,6 +75,16 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
     return true
   }
 
+  var readsNewRows: Bool { queue != nil }
+
+  func grow(_ table: Table, by append: () throws -> AddedRows?) throws -> Bool {
+    // The rows of a pipeline need a mark.
+    guard let queue, WriteRound.ofTask == nil, PipelineOutputs.member == nil else { return false }
+    try queue.add(to: table, by: append)
+    noteUnacknowledgedRows()
+    return true
+  }
+
   /// Whether the rows before an offset would outlive a power failure.
   func isDurable(before offset: Int) -> Bool { offset <= files.syncedOffset }
 
@@ -100,7 +110,8 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
       let entry: Int = round?.neededEntry ?? 0
       journal?.noteQueued(in: self)
       try queue.add(
-        QueuedBlock(rows: rows, marks: marks, round: round, journal: journal, entry: entry), keeping: offset)
+        QueuedBlock(rows: WaitingRows(rows), marks: marks, round: round, journal: journal, entry: entry),
+        keeping: offset)
       journal?.want(entry)
     } else {
       var added: WritePositions = WritePositions()
@@ -109,7 +120,11 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
       journal?.noteUnsynced(files) { [files] in try files.sync() }
     }
     if !marks.isEmpty { positions.withLock { all in for mark in marks { all.add(mark) } } }
-    guard journal == nil, let writes = SessionWrites.current else { return }
+    if journal == nil { noteUnacknowledgedRows() }
+  }
+
+  private func noteUnacknowledgedRows() {
+    guard let writes = SessionWrites.current else { return }
     if let writing { writes.note(write: writing) }
     if let syncing { writes.note(sync: syncing) }
   }

@@ -63,6 +63,13 @@ final class AppendTarget {
 
   var isEngine: Bool { if case .engine = receiver { true } else { false } }
 
+  var route: HandlerRoute {
+    switch receiver {
+    case .engine(let engine, let input): HandlerRoute(to: engine, input: input ?? 0, columnCount: columnCount)
+    case .table(let table): HandlerRoute(to: table.takeUnretainedValue(), columnCount: columnCount)
+    }
+  }
+
   /// - Parameter message: the id that an engine gets.
   func append(_ rows: WaitingRows, of source: Table, message: MessageID?) throws {
     let isRow: Bool = takesScalars && rows.rowCount == 1

@@ -14,6 +14,7 @@ struct BlockQueue<Block: QueuedRows> {
   private var first = 0
   private(set) var rowCount = 0
 
+  var count: Int { blocks.count - first }
   var isEmpty: Bool { first == blocks.count }
   /// See `MessageBlock.arrival`; nil for an empty queue.
   var firstArrival: Int? { isEmpty ? nil : blocks[first].arrival }
@@ -31,6 +32,13 @@ struct BlockQueue<Block: QueuedRows> {
     let block = blocks[first]
     drop(1, rowCount: block.rowCount)
     return block
+  }
+
+  /// Leaves a part of the first block.
+  /// - Precondition: there is a block.
+  mutating func replaceFirst(by rest: Block) {
+    rowCount += rest.rowCount - blocks[first].rowCount
+    blocks[first] = rest
   }
 
   /// - Precondition: there are as many.

@@ -29,6 +29,8 @@ final class HandlerRunner: @unchecked Sendable {
   private var target: AppendTarget?
   /// The number of columns for which `target` was resolved.
   private var resolvedColumnCount = -1
+  /// Nil until the handler has taken a message, and for a handler that may do anything.
+  private(set) var route: HandlerRoute?
   private var messages = TableSliceCache()
   /// `handlerFunction`, if that is a built-in with fixed arguments.
   private var builtinCall: PartialFunction?
@@ -109,6 +111,36 @@ final class HandlerRunner: @unchecked Sendable {
     }
   }
 
+  /// Whether the subscriber may hand joined rows to `route` at present. Otherwise single calls report the reason.
+  func admitsJoinedRows() -> Bool {
+    guard let route, route.isCurrent(in: session), builtinCall == nil || target?.isOutdated != true else {
+      return false
+    }
+    do { try RowLineage.ofTask.withValue(lineage) { try asSubscriber { _ = try route.engine?.admitRows() } } } catch {
+      return false
+    }
+    return true
+  }
+
+  /// Handles the rows of a step, or leaves them to single calls.
+  /// - Precondition: the runners of its parts admit joined rows.
+  /// - Throws: an error of the whole step. Those of single rows go to its `failures`.
+  @inline(never)
+  func handle(_ step: JoinedStep) throws {
+    guard let route else { preconditionFailure("a joined step without a route") }
+    func deliver() throws {
+      if let engine = route.engine { return try engine.append(try step.messages()) }
+      guard let table = route.table else { return }
+      if isTableLost { reportLostTable() }
+      let rows: WaitingRows = try step.parts[0].wholeRows()
+      let cuts = MessageCuts(nil, rowCount: route.multipliesRows ? nil : rows.rowCount, to: table)
+      step.isLeftToSingleCalls = try !cuts.attempt { try call(rows) }
+    }
+    try RowLineage.ofTask.withValue(lineage) {
+      try asSubscriber { try builtinCall != nil && route.engine != nil ? session.enterFromOutside(deliver) : deliver() }
+    }
+  }
+
   /// Releases the call, which refers to the fixed arguments too, and so would hide that a table is lost.
   private func resolve(_ call: PortableCall) throws {
     (handlerFunction, handler) = (try call.makeFunction(in: session), nil)
@@ -140,11 +172,14 @@ final class HandlerRunner: @unchecked Sendable {
       builtinCall == nil || !target.isOutdated
     else {
       try call(rows)
+      if route?.isCurrent(in: session) == false { resolvedColumnCount = -1 }
       guard resolvedColumnCount != rows.columnCount, rows.rowCount > 0 else { return }
       if options.persistsOffset, rows.lastOffset >= rows.rowCount, !hasFilter {
         (appendedTarget ?? builtinCall?.firstArgument)?.cell.fedEngine?.warnIfUnsaved()
       }
-      return resolveTarget(rows.block(of: source).columns)
+      let block: MessageBlock = rows.block(of: source)
+      resolveTarget(block.columns)
+      return resolveRoute(block)
     }
     let message = options.needsOffset ? MessageID(offset: rows.lastOffset) : nil
     guard builtinCall != nil else { return try target.append(rows, of: source, message: message) }
@@ -170,6 +205,17 @@ final class HandlerRunner: @unchecked Sendable {
     guard Shortcut.singleRows.isOn, !feedsScripts else { return }
     if case .target(let value) = handler { return target = AppendTarget(value.cell, side: nil, for: columns) }
     target = builtinCall.flatMap { AppendTarget(of: $0, for: columns, options) }
+  }
+
+  private func resolveRoute(_ block: MessageBlock) {
+    route = nil
+    guard filter == nil, !options.needsOffset, endOffset == .max, session.probes == nil, session.restriction == nil,
+      !session.failsOnWarnings
+    else { return }
+    route = target?.route
+    guard let handlerFunction, builtinCall == nil, options.messageAsTable else { return }
+    route = HandlerRoute(
+      of: handlerFunction, over: TableSnapshot(differentNames: block.names, columns: block.columns), in: session)
   }
 
   private func call(_ rows: WaitingRows) throws {

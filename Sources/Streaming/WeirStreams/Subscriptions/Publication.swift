@@ -178,7 +178,13 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
   package var readsNewRows: Bool { true }
   package func catchUp() {}
 
-  package func tableDidGrow(by rows: AddedRows) { monitor.withLock { announce(rows.offsets.upperBound) } }
+  package func tableDidGrow(by rows: AddedRows) {
+    let block = rows.mayBePurged ? WaitingRows(rows).block(of: table) : nil
+    monitor.withLock {
+      if let block { keep(block) }
+      announce(rows.offsets.upperBound)
+    }
+  }
 
   package func tableDidChange(_ change: RowChanges) {
     guard !change.changesColumns, change.addedCount > 0 else { return }

@@ -12,6 +12,9 @@ extension StreamHub {
     try monitor.withLock {
       // A handler of a few rows ends sooner than a thread wakes.
       if isOver() { return }
+      waiterCount += 1
+      defer { waiterCount -= 1 }
+      if workers.contains(where: \.isResting) { monitor.wakeAll() }
       let end = now + StreamHub.spinNanoseconds
       while now < end, monitor.spin(nanoseconds: StreamHub.spinNanoseconds) { if isOver() { return } }
       while !isOver() {
@@ -61,6 +64,8 @@ extension StreamHub {
     if isSynchronous { deliverHere(isFlushing: true, givesUp: givesUp) }
     monitor.withLock {
       schedule.flusherCount += 1
+      // A writer that waits for its rows can as well compute them.
+      for worker in workers { worker.quickCount = 0 }
       retryWrites()
     }
     defer { monitor.withLock { schedule.flusherCount -= 1 } }

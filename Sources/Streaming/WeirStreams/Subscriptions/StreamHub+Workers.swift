@@ -7,18 +7,23 @@ import WeirTables
 // The way of the rows: from the thread that appends them into the queue of each subscription, and from there to the
 // handler, on the thread of a worker.
 extension StreamHub {
-  func deliver(_ rows: WaitingRows, to subscription: Subscription) {
+  /// - Parameter isBeforeCatchUp: whether the calling task calls `catchUp` next.
+  func deliver(_ rows: WaitingRows, to subscription: Subscription, isBeforeCatchUp: Bool = false) {
     let scope = RowOrigin.scope
+    let messages = rows.rowCount > 1 ? MessageCuts.messages(in: rows, of: subscription.table) : nil
     monitor.withLock {
       let isFirst = subscription.queueDepth() == 0
       let hadWork = subscription.hasWork(isFlushing: schedule.flusherCount > 0)
-      subscription.add(rows, from: scope?.origin)
+      for message in messages ?? [] { subscription.add(rows.part(message), from: scope?.origin) }
+      if messages == nil { subscription.add(rows, from: scope?.origin) }
       schedule.update(subscription)
       if subscription.queueDepth() >= subscription.queueRowsMax {
         subscription.isCrowded.store(true, ordering: .relaxed)
       }
       // The first rows begin a time in which others may come. A subscription that had work before has woken its worker.
-      if isFirst || !hadWork && subscription.hasWork(isFlushing: schedule.flusherCount > 0) { monitor.wakeAll() }
+      if isFirst || !hadWork && subscription.hasWork(isFlushing: schedule.flusherCount > 0) {
+        wakeWorker(of: subscription, mayStandIn: isBeforeCatchUp && rows.rowCount <= StreamHub.standInRowsMax)
+      }
       if let scope, scope.isCurrent { subscription.openQueue(upTo: subscription.queueRowsMax, for: scope) }
     }
   }
@@ -40,7 +45,8 @@ extension StreamHub {
       own?.awaited = subscription.worker
       defer { own?.awaited = nil }
       while subscription.queueDepth() >= subscription.queueRowsMax {
-        if let own, subscription.worker.waits(for: own) { break }
+        // A writer that stands in for a worker cannot be stopped here.
+        if let own, own.isReplaced || subscription.worker.waits(for: own) { break }
         // The checkpoint may be waiting for this task, or for another subscription of its worker.
         if subscription.pipelineNode.isHeld, StreamHub.isInsideNode { break }
         var deadline = Deadline.never
@@ -86,11 +92,16 @@ extension StreamHub {
   private func work(_ worker: StreamWorker) {
     var flushedSteps = 0
     while let (subscription, step) = nextStep(of: worker) {
-      end(step: carryOut(step, for: subscription), of: subscription, worker)
+      perform(step, of: subscription, worker)
       if worker.owesDelivery.load(ordering: .relaxed) { deliverOwedRows(of: worker) }
       if subscription.options.batchRows > 0, case .handle(let blocks) = step { rest(behind: blocks) }
       if isSimulated { passSimulatedTime(&flushedSteps) }
     }
+  }
+
+  func perform(_ step: Subscription.Step, of subscription: Subscription, _ worker: StreamWorker) {
+    if case .joined(let joined) = step { return perform(joined, worker) }
+    end(step: carryOut(step, for: subscription), of: subscription, worker)
   }
 
   /// Handlers take no time on a simulated clock, so a flush could never give up on one that feeds itself. A second
@@ -115,16 +126,18 @@ extension StreamHub {
   }
 
   private static let fewRows = 1 << 13
-  private static let restNanoseconds: Int64 = 50_000
+  static let restNanoseconds: Int64 = 50_000
 
-  private func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
+  func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
     var withholdsOffsets = false
     var ended: [InputReplay] = []
     let (hasEnded, checkpoint) = monitor.withLock {
       withholdsOffsets = !pipelines.undecided.isEmpty
       let (failedCalls, origin) = (subscription.counts.failedCalls, subscription.stepOrigin)
       // A task that waits for the last of many messages would be woken for each.
-      let isQuiet = worker.number >= 0 && !schedule.isShared && !isSimulated && subscription.goesOnQuietly
+      let isQuiet =
+        worker.isReplaced || worker.number >= 0 && !schedule.isShared && !isSimulated && subscription.goesOnQuietly
+      noteEndOfStep(of: subscription, worker)
       // Stored rows are read first for the input of a join that is earlier in time, so that few of them wait in it.
       if replays.contains(where: { $0.lags(subscription, among: replays) }) { subscription.lastTurn = 0 }
       schedule.endStep(of: subscription, with: outcome)
@@ -135,7 +148,7 @@ extension StreamHub {
           warnReaders(ofFailed: "the handler of \(subscription.topic)", error, for: origin, reading: subscription.table)
         }
       }
-      worker.busySince = nil
+      (worker.busySince, worker.isAwaited) = (nil, waiterCount > 0)
       if !isQuiet { monitor.wakeAll() }
       return (subscription.sourceFailure != nil, beginCheckpoint(of: subscription.pipelineNode, for: origin))
     }
@@ -163,12 +176,21 @@ extension StreamHub {
           worker.isStarted = false
           return nil
         }
+        if worker.isReplaced {
+          monitor.wait()
+          continue
+        }
+        if worker.mayRest { rest(worker) }
         let start = now
-        if let next = schedule.takeStep(for: worker, at: start) { return next }
+        if let next = schedule.takeStep(for: worker, at: start) {
+          worker.idleSince = nil
+          return next
+        }
         let next = schedule.nextTime(of: worker)
-        monitor.waitAttentively(
-          until: next.map { Deadline(after: max(0, $0 - start)) } ?? .never, attention: worker.attention)
-        worker.noteWait(nanoseconds: now - start)
+        // A wake-up for another task is no reason to look again.
+        let attention = worker.idleSince == nil ? worker.attention : 0
+        worker.idleSince = worker.idleSince ?? start
+        monitor.waitAttentively(until: next.map { Deadline(after: max(0, $0 - start)) } ?? .never, attention: attention)
       }
     }
   }
@@ -240,7 +262,7 @@ extension StreamHub {
   // MARK: Steps
 
   /// Rows that the handler appends have the origin of the rows that it gets.
-  private func carryOut(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
+  func carryOut(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
     PipelineNode.current.withValue(subscription.pipelineNode) {
       subscription.stepOrigin.acting {
         let outcome = WriteRound.acting(in: nil) { subscription.misfits.collecting { run(step, for: subscription) } }
@@ -252,7 +274,7 @@ extension StreamHub {
 
   /// The outcome of a step whose writes have left out some rows.
   @inline(never)
-  private func countingMisfits(
+  func countingMisfits(
     _ count: Int, _ error: ScriptError, in outcome: Subscription.Outcome, of subscription: Subscription
   ) -> Subscription.Outcome {
     subscription.pipelineNode.noteFailedRows(error)
@@ -289,6 +311,11 @@ extension StreamHub {
         try progress.handle(upTo: message.lastOffset, as: node) {
           try subscription.runRound(message.offsets) { try subscription.runner.handle(message) }
         }
+      case .joined(let joined):
+        rows = joined.parts[0].handledRows
+        try progress.handle(upTo: joined.parts[0].offsets.upperBound - 1, as: node) {
+          try subscription.runRound(joined.parts[0].offsets) { try subscription.runner.handle(joined) }
+        }
       case .tick(let offset):
         try subscription.runner.handle(WaitingRows(try MessageBlock(without: subscription.table, offset: offset)))
       }
@@ -298,19 +325,25 @@ extension StreamHub {
       // The scheduler of retries reports rows that wait.
       if monitor.withLock({ waitingNodes.isEmpty }) || refusal.kind != .io { report(refusal, of: subscription) }
       return .failed(rows, refusal, at: host.clock.localNanoseconds())
-    } catch {
-      if node.owner?.isFenced == true || subscription.journal?.isFenced == true { return .handled(rows) }
-      let error = ScriptError(error, at: .none)
-      // Such a batch has reached only a part of the pipeline, and would pass in a replay.
-      if case .stop(let reason) = FailureClass(of: error), node.owner == nil,
-        reason == .storage || subscription.hasDurableSource
-      {
-        noteIncompleteBatch(error, at: node)
-      }
-      node.noteFailedRows(error)
-      report(error, of: subscription)
-      return .failed(rows, error, at: host.clock.localNanoseconds())
+    } catch { return failure(of: rows, by: error, of: subscription) }
+  }
+
+  /// The outcome of a call that has thrown an error.
+  @inline(never)
+  func failure(
+    of rows: Subscription.HandledRows, by error: any Error, of subscription: Subscription
+  ) -> Subscription.Outcome {
+    let (error, node) = (ScriptError(error, at: .none), subscription.pipelineNode)
+    if node.owner?.isFenced == true || subscription.journal?.isFenced == true { return .handled(rows) }
+    // Such a batch has reached only a part of the pipeline, and would pass in a replay.
+    if case .stop(let reason) = FailureClass(of: error), node.owner == nil,
+      reason == .storage || subscription.hasDurableSource
+    {
+      noteIncompleteBatch(error, at: node)
     }
+    node.noteFailedRows(error)
+    report(error, of: subscription)
+    return .failed(rows, error, at: host.clock.localNanoseconds())
   }
 
   private func load(_ history: RowHistory, for subscription: Subscription) -> Subscription.Outcome {
@@ -323,7 +356,10 @@ extension StreamHub {
 
   /// The first error of a subscription is shown at once.
   private func report(_ error: ScriptError, of subscription: Subscription) {
-    guard monitor.withLock({ !subscription.isStopped && subscription.counts.failedCalls == 0 }) else { return }
-    subscription.runner.report(error)
+    let isFirst = monitor.withLock {
+      !subscription.isStopped && subscription.counts.failedCalls == 0
+        && !exchange(&subscription.hasReportedFailure, with: true)
+    }
+    if isFirst { subscription.runner.report(error) }
   }
 }

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -32,7 +33,13 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   var lanes: [DispatchLane] = []
   /// The joins, mergers and functions that get stored rows.
   var replays: [InputReplay] = []
-  private var arrivalCount = 0
+  private let arrivalCount = Atomic(0)
+  /// The sleeping workers that have got rows, and have not been woken for them.
+  var unwokenWorkers: [StreamWorker] = []
+  /// Whether there are such workers. Also read without the monitor.
+  let owesWakeUp = Atomic(false)
+  /// The number of tasks in `wait`.
+  var waiterCount = 0
   /// Whether threads that append rows call the handlers themselves.
   var isSynchronous: Bool { schedule.isSynchronous }
   let offsetFolder: OffsetFolder
@@ -85,11 +92,12 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// Nil for a site that has not needed a hub.
   package static func existing(at site: Site) -> StreamHub? { site.services.existing() }
 
-  /// - Precondition: called under the monitor.
-  func nextArrival() -> Int {
-    arrivalCount += 1
-    return arrivalCount
-  }
+  func nextArrival() -> Int { arrivalCount.add(1, ordering: .relaxed).newValue }
+
+  /// Takes a number for the next arrival.
+  /// - Returns: false if that number, or a later one, has been given out.
+  @inline(__always)
+  func claim(arrival: Int) -> Bool { arrivalCount.max(arrival, ordering: .relaxed).oldValue < arrival }
 
   /// The monotonic time without the pauses of the debugger: a handler at a breakpoint does not count as slow.
   var now: Int64 { probes?.runningNanoseconds(on: host.clock) ?? host.clock.monotonicNanoseconds() }

@@ -97,7 +97,7 @@ package final class StreamReader: @unchecked Sendable {
         try subscription.runner.handle(WaitingRows(block))
         outcome = .handled(Subscription.HandledRows(block))
         return TableSnapshot(differentNames: block.names, columns: block.columns)
-      case .filter, .tick, .message: continue
+      case .filter, .tick, .message, .joined: continue
       }
     }
     return nil

@@ -25,15 +25,44 @@ final class StreamWorker: @unchecked Sendable {
   /// Whether it has to deliver rows of the synchronous mode after its step, such as those that its handler appends.
   let owesDelivery = Atomic<Bool>(false)
 
-  /// For how many nanoseconds the worker looks for rows before its thread sleeps.
-  private(set) var attention = StreamWorker.usualAttention
+  /// Since when it has had nothing to do; nil from its next step on.
+  var idleSince: Int64?
+  /// Whether it lets rows gather after a joined step. New rows do not wake it then, but a waiting task does.
+  var isResting = false
+  /// Whether its last step has joined rows, and could have taken more.
+  var mayRest = false
+  /// It handles the rows up to this arrival number before it rests again.
+  var restedArrival = 0
+  /// Whether the thread of a writer does its steps. Its own thread takes none meanwhile.
+  var isReplaced = false
+  /// The `waitCount` of the monitor when it was left asleep with rows.
+  var seenWaitCount = 0
+  /// The task in which a writer does its steps.
+  let guest = GuestTask()
+  /// The number of consecutive messages that have found it idle for less than a pause.
+  var quickCount = 0
+  /// Whether a task has waited for its last step. Such a task often appends the next rows at once.
+  var isAwaited = false
+  /// Whether its last rows came sooner than a thread wakes.
+  private var isFedBriskly = false
 
-  private static let usualAttention: Int64 = 50_000
-  /// Rows that come in shorter intervals than this would wait mostly for the thread to wake.
-  private static let shortWait: Int64 = 250_000
+  /// For how many nanoseconds it looks for rows before its thread sleeps. A slower feed would keep a core busy.
+  var attention: Int64 { isAwaited ? 100_000 : isFedBriskly ? 50_000 : 0 }
 
-  func noteWait(nanoseconds: Int64) {
-    attention = nanoseconds < StreamWorker.shortWait ? StreamWorker.shortWait : StreamWorker.usualAttention
+  /// A writer that pauses so long has the time to compute a row. Debug builds are as much slower, and tests have to
+  /// run both ways.
+  private static var pauseNanoseconds: Int64 {
+    #if DEBUG
+      500_000
+    #else
+      5_000
+    #endif
+  }
+
+  /// Notes a message that has found it idle.
+  func noteMessage(afterNanoseconds idle: Int64) {
+    quickCount = idle < StreamWorker.pauseNanoseconds ? quickCount + 1 : 0
+    isFedBriskly = idle < 30_000
   }
 
   init(number: Int) { (self.number, appender) = (number, nil) }

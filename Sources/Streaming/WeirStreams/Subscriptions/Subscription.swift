@@ -30,6 +30,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     case handle([MessageBlock])
     /// The rows of one append.
     case message(WaitingRows)
+    /// The rows of several appends, which keep the effects of single calls.
+    case joined(JoinedStep)
     /// The time has come to call the handler without rows.
     /// - Parameter offset: of the next row.
     case tick(offset: Int)
@@ -45,6 +47,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
 
     init() {}
     init(_ rows: WaitingRows) { (count, lastOffset) = (rows.rowCount, rows.lastOffset) }
+    init(count: Int, lastOffset: Int?) { (self.count, self.lastOffset) = (count, lastOffset) }
     init(_ block: MessageBlock) { (count, lastOffset) = (block.rowCount, block.offsets.upperBound - 1) }
   }
 
@@ -56,6 +59,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     case filtered(MessageBlock)
     case handled(HandledRows)
     case failed(HandledRows, ScriptError, at: Int64)
+    /// The outcomes of the calls that a joined step stands for.
+    case several([Outcome])
   }
 
   /// Ascends in the order in which subscriptions are made.
@@ -97,7 +102,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   private var arrived = BlockQueue<WaitingRows>()
   private var ready = BlockQueue<WaitingRows>()
   /// The last rows of `ready`, while new ones are added to them without the monitor.
-  private var openRows: AddedRows?
+  private var openRows: WaitingRows?
   /// The offset behind the last row that was added so; -1 while new rows need the monitor.
   private let openEnd = Atomic(-1)
   /// The greatest `openEnd` at which the queue is not full.
@@ -107,12 +112,14 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   private var openScope: RowOrigin.Scope?
   /// `openScope` without reference counting, for each append.
   private var openScopeReference: Unmanaged<RowOrigin.Scope>?
+  /// The stride of `openRows`, and the arrival number of the last row that was added. As `openScope`.
+  private var openRun = (stride: 0, lastArrival: 0)
   /// By arrival number. Rows from before the subscription have the number 0 while they come from disk.
   private var origins = PendingOrigins()
   /// The arrival numbers of the rows of the running step.
   private var stepArrivals = 0..<0
   /// The number of rows that the running step has taken from the queues.
-  private var stepRowCount = 0
+  private(set) var stepRowCount = 0
   /// The origin of the rows of the running step. Only who is at work for the subscription reads it.
   private(set) var stepOrigin: RowOrigin?
   /// Whether the queue may have no room. Also read without the monitor.
@@ -137,6 +144,9 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// The offset of the last row that a step has taken.
   var begunOffset = -1
   var entry = SubscriptionSchedule.Entry()
+  let joining = RowJoining()
+  /// Whether the subscriber has been told of a failure.
+  var hasReportedFailure = false
   /// The place of its oldest waiting rows among those of all subscriptions; 0 where none wait.
   var firstArrival: Int { ready.firstArrival ?? arrived.firstArrival ?? 0 }
   private(set) var counts = Counts()
@@ -169,10 +179,11 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
 
   var readsNewRows: Bool { true }
   func tableDidGrow(by rows: AddedRows) {
-    if !addToOpenRows(rows) { hub.deliver(WaitingRows(rows), to: self) }
+    if !addToOpenRows(rows) { hub.deliver(WaitingRows(rows), to: self, isBeforeCatchUp: true) }
   }
 
   func catchUp() {
+    if hub.owesWakeUp.load(ordering: .relaxed) { hub.standInForWorkers() }
     guard hub.isSynchronous || isCrowded.load(ordering: .relaxed) else { return }
     if !PostponedWaits.postpone(self) { hub.catchUp(self) }
   }
@@ -180,11 +191,16 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// Adds rows to `openRows`, without the monitor.
   /// - Returns: false, with nothing done, where that is not possible.
   private func addToOpenRows(_ rows: AddedRows) -> Bool {
-    rows.offsets.upperBound <= openEndMax.load(ordering: .relaxed)
-      && openScopeReference?._withUnsafeGuaranteedRef({ $0.isCurrent }) == true
-      && openEnd.compareExchange(
-        expected: rows.offsets.lowerBound, desired: rows.offsets.upperBound, ordering: .acquiringAndReleasing
-      ).exchanged
+    guard rows.offsets.upperBound <= openEndMax.load(ordering: .relaxed),
+      openScopeReference?._withUnsafeGuaranteedRef({ $0.isCurrent }) == true
+    else { return false }
+    if openRun.stride > 0 {
+      guard rows.offsets.count == 1, hub.claim(arrival: openRun.lastArrival + openRun.stride) else { return false }
+      openRun.lastArrival += openRun.stride
+    }
+    return openEnd.compareExchange(
+      expected: rows.offsets.lowerBound, desired: rows.offsets.upperBound, ordering: .acquiringAndReleasing
+    ).exchanged
   }
 
   // MARK: Called under the monitor
@@ -211,8 +227,11 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   func openQueue(upTo rowsMax: Int, for scope: RowOrigin.Scope) {
     // A checkpoint has to know of all rows that other nodes add.
     guard hasDurableSource || pipelineNode.pipeline == nil else { return }
-    guard options.batchRows > 0, isDue(isLate: false), let last = ready.waiting.last?.tableRows else { return }
+    guard let last = ready.waiting.last, last.tableRows != nil, isDue(isLate: false),
+      options.batchRows > 0 || last.stride > 0 && pipelineNode.lastInnerArrival == nil
+    else { return }
     (openRows, openScope, openScopeReference) = (last, scope, .passUnretained(scope))
+    openRun = (last.stride, last.lastArrival)
     openEndMax.store(last.offsets.upperBound + rowsMax - 1 - ready.rowCount, ordering: .relaxed)
     openEnd.store(last.offsets.upperBound, ordering: .releasing)
   }
@@ -221,8 +240,11 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   private func closeRows() {
     guard let openRows else { return }
     let end = openEnd.exchange(-1, ordering: .acquiringAndReleasing)
-    if let rows = openRows.followed(upTo: end) { ready.append(WaitingRows(rows), joins: true) }
     self.openRows = nil
+    guard end > openRows.offsets.upperBound else { return }
+    let added = openRows.part(openRows.rowCount..<end - openRows.offsets.lowerBound)
+    ready.append(added, joins: true)
+    if !added.isMerged { origins.add(openScope?.origin, at: added.lastArrival) }
   }
 
   var hasRoom: Bool { hub.hasRoom(for: self) }
@@ -281,13 +303,23 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   func upcomingOffsets(atMost count: Int) -> [Range<Int>] {
     hub.monitor.withLock {
       let isAlone: Bool = pipelineNode.pipeline?.nodes.count { $0.subscription != nil } ?? 1 == 1
-      return options.batchRows == 0 && isAlone ? ready.waiting.prefix(count).map(\.offsets) : []
+      guard options.batchRows == 0, isAlone, !joining.isUnderWay else { return [] }
+      closeRows()
+      var calls: [Range<Int>] = []
+      for rows in ready.waiting where calls.count < count {
+        calls += rows.stride == 0 ? [rows.offsets] : rows.offsets.prefix(count - calls.count).map { $0..<$0 + 1 }
+      }
+      joining.plannedEnd = calls.last?.upperBound ?? 0
+      return calls
     }
   }
 
   private func enqueue(_ rows: WaitingRows) {
     receivedEnd = rows.lastOffset + 1
-    if runner.hasFilter { arrived.append(rows) } else { ready.append(rows, joins: options.batchRows > 0) }
+    guard !runner.hasFilter else { return arrived.append(rows) }
+    var rows = rows
+    rows.isMerged = options.batchRows > 0
+    ready.append(rows, joins: rows.isMerged || !hasReader && repeatedEnds.isEmpty && Shortcut.joinedRows.isOn)
   }
 
   private func endLoading(_ rest: RowHistory?) {
@@ -320,10 +352,15 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// - Precondition: nobody is at work for the subscription.
   func nextStep(for worker: StreamWorker, at now: Int64, isFlushing: Bool) -> Step? {
     let step = step(at: now, isFlushing: isFlushing)
-    server = step == nil ? nil : worker
-    guard let step else { return nil }
+    if let step { begin(step, by: worker) }
+    return step
+  }
+
+  private func begin(_ step: Step, by worker: StreamWorker) {
+    server = worker
     if pipelineNode.owner != nil { pipelineNode.pipeline?.visitCount += 1 }
     switch step {
+    case .joined: preconditionFailure("a joined step begins with `takeSingleRows`")
     case .load: stepArrivals = 0..<1
     case .filter(let block):
       stepArrivals = block.arrival..<max(block.arrival + 1, arrived.firstArrival ?? .max)
@@ -337,8 +374,66 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     case .tick: stepArrivals = 0..<0
     }
     stepOrigin = origins.origin(before: stepArrivals.upperBound)
-    return step
   }
+
+  // MARK: Joined steps
+
+  /// The number of rows that wait, if the first of them may begin a joined step; else 0.
+  func joinableRowCount() -> Int {
+    guard let route = joining.route, options.batchRows == 0, history == nil, repeatedEnds.isEmpty else { return 0 }
+    closeRows()
+    guard let first = ready.waiting.first, first.isOfSingleRows, first.columnCount == route.columnCount,
+      first.offsets.lowerBound >= joining.plannedEnd
+    else { return 0 }
+    return ready.rowCount
+  }
+
+  /// The single rows at the head of the queue that have come before an arrival number.
+  /// - Returns: their number, and the arrival number of the next rows, or `end` if that is lower.
+  func singleRows(before end: Int) -> (count: Int, end: Int) {
+    var count = 0
+    for rows in ready.waiting {
+      guard rows.arrival < end else { break }
+      guard rows.isOfSingleRows, rows.columnCount == joining.route?.columnCount, count < joining.rowsMax else {
+        return (count, rows.arrival)
+      }
+      let own = min(rows.messageCount(before: end), joining.rowsMax - count)
+      count += own
+      if own < rows.rowCount { return (count, min(end, rows.arrival + own * rows.stride)) }
+    }
+    return (count, end)
+  }
+
+  /// Begins its part of a joined step.
+  /// - Precondition: `singleRows` has found at least so many, and `count` is positive.
+  func takeSingleRows(_ count: Int, for worker: StreamWorker, at now: Int64) -> [WaitingRows] {
+    var taken: [WaitingRows] = []
+    var left = count
+    while left > 0 {
+      taken.append(takeMessages(atMost: left))
+      left -= taken[taken.count - 1].rowCount
+    }
+    begin(.message(taken[0]), by: worker)
+    (lastCall, stepRowCount, begunOffset) = (now, count, taken[taken.count - 1].lastOffset)
+    joining.isUnderWay = true
+    return taken
+  }
+
+  /// Makes the running step act for the origins of another one too.
+  func shareOrigin(of other: Subscription) {
+    guard other.stepOrigin !== stepOrigin else { return }
+    let origins: [RowOrigin] = [stepOrigin, other.stepOrigin].compactMap(\.self)
+    stepOrigin = RowOrigin(members: origins.flatMap { $0.members.isEmpty ? [$0] : $0.members })
+  }
+
+  /// Takes the first message, or the first ones of a run.
+  private func takeMessages(atMost count: Int) -> WaitingRows {
+    guard let run = ready.waiting.first, run.stride > 0, count < run.rowCount else { return ready.takeFirst() }
+    ready.replaceFirst(by: run.part(count..<run.rowCount))
+    return run.part(0..<count)
+  }
+
+  // MARK: Queues
 
   /// The arrival number of the oldest rows that wait; `Int.max` when none do.
   private var firstWaiting: Int { ready.firstArrival ?? arrived.firstArrival ?? (history == nil ? .max : 0) }
@@ -375,7 +470,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
       if let end = repeatedEnd {
         return .handle(ready.take(ready.waiting.prefix { $0.lastOffset < end }.count).map { $0.block(of: table) })
       }
-      if !joinsBatches, !hasReader { return .message(ready.takeFirst()) }
+      if !joinsBatches, !hasReader { return .message(takeMessages(atMost: 1)) }
       return .handle(ready.take(dueCount).map { $0.block(of: table) })
     }
     if let history { return .load(history) }
@@ -422,8 +517,15 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
 
   func endStep(with outcome: Outcome) {
     (server, stepOrigin) = (nil, nil)
-    defer { origins.remove(before: firstWaiting) }
+    joining.isUnderWay = false
+    record(outcome)
+    origins.remove(before: firstWaiting)
+  }
+
+  @inline(never)
+  private func record(_ outcome: Outcome) {
     switch outcome {
+    case .several(let outcomes): for outcome in outcomes { record(outcome) }
     case .loaded(let block):
       guard isActive else { return }
       receive(WaitingRows(block))

@@ -76,6 +76,10 @@ final class SubscriptionProgress: @unchecked Sendable {
     handledOffset.store(offset - 1, ordering: .relaxed)
   }
 
+  /// Notes rows that the call of another subscription has handled.
+  /// - Precondition: it stores no offsets.
+  func skip(to offset: Int) { handledOffset.store(offset, ordering: .relaxed) }
+
   /// Runs the handler of the rows up to an offset.
   /// - Throws: the error of `body`, or `.io`.
   func handle(upTo offset: Int, as node: PipelineNode, _ body: () throws -> Void) throws {

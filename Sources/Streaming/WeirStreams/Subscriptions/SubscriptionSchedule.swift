@@ -101,10 +101,22 @@ final class SubscriptionSchedule {
     makeDue(worker.number, at: now)
     makeDue(pool, at: now)
     while let next = first(heaps[dueHeap(worker.number)].first, heaps[dueHeap(pool)].first) {
+      guard !worker.isReplaced || next.mayRunOnWriter else { return nil }
+      if !isShared, let joined = JoinedStep(beginningWith: next, among: due(for: worker), worker, at: now) {
+        for part in joined.parts {
+          noteStep(of: part.subscription, worker, at: now)
+          update(part.subscription)
+        }
+        return (next, .joined(joined))
+      }
+      worker.mayRest = false
       if let step = begin(next, worker, at: now, isFlushing: flusherCount > 0) { return (next, step) }
     }
     return nil
   }
+
+  /// The subscriptions that wait for a worker, apart from pooled ones. The one with the oldest rows comes first.
+  func due(for worker: StreamWorker) -> [Subscription] { heaps[dueHeap(worker.number)].elements }
 
   /// The next step for a thread that appends rows; it leaves those to the workers that are due by the clock.
   func takeStep(forAppender worker: StreamWorker, at now: Int64) -> (Subscription, Subscription.Step)? {
@@ -137,10 +149,14 @@ final class SubscriptionSchedule {
   ) -> Subscription.Step? {
     defer { update(subscription) }
     guard let step = subscription.nextStep(for: worker, at: now, isFlushing: isFlushing) else { return nil }
-    turnCount += 1
-    (subscription.lastTurn, worker.busySince) = (turnCount, now)
-    busy.append(subscription)
+    noteStep(of: subscription, worker, at: now)
     return step
+  }
+
+  private func noteStep(of subscription: Subscription, _ worker: StreamWorker, at now: Int64) {
+    turnCount += 1
+    (subscription.lastTurn, worker.busySince, subscription.joining.stepStart) = (turnCount, now, now)
+    busy.append(subscription)
   }
 
   private func makeDue(_ worker: Int, at now: Int64) {

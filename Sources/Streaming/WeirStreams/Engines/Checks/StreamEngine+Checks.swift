@@ -1,3 +1,4 @@
+import Synchronization
 import WeirRuntime
 import WeirTables
 
@@ -7,7 +8,10 @@ extension StreamEngine {
   /// - Precondition: the lock is held.
   @inline(never)
   func nextWarning(isFinal: Bool) -> EngineWarning? {
-    defer { if checks?.isDone == true { checks = nil } }
+    defer {
+      if checks?.isDone == true { checks = nil }
+      checksWindows.store(checks?.shortWindow != nil, ordering: .relaxed)
+    }
     return checks?.next(of: core, rowCount: rowCounts[0], isFinal: isFinal)
   }
 

@@ -8,7 +8,7 @@ import WeirTables
 ///
 /// With `delayedTime`, the results depend on the order between the inputs. While stored rows are replayed, the join
 /// therefore ignores the rows beyond a `Horizon`, as if they had not come yet.
-final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
+final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin, TurnTakingJoin {
   struct Options {
     /// How much later, in the unit of the time column, the next left rows of a group may be before a row waits no
     /// longer; nil where it waits for ever.
@@ -23,7 +23,9 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     var left: [Int] = []
     /// -1 for none.
     var right: [Int] = []
-    /// Behind the rows of `left` in each queue.
+    /// The turn that has released each of them.
+    var turns: [Int] = []
+    /// Behind the rows of `left` in each queue that the last turn has looked at.
     var leftEnds: [(place: Int, index: Int)] = []
     /// The right rows that later left rows may still meet.
     var rightStarts = GroupValues<Int>()
@@ -61,6 +63,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   private var unvisitedRowCount = 0
   /// Nil where no row waits for ever.
   private var watch: StallWatch?
+  private let intake: JoinIntake
 
   /// - Parameter tables: both with a time column.
   init(_ metrics: [CodeObject], of tables: JoinTables, _ options: Options, in session: SessionContext) throws {
@@ -68,6 +71,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     self.options = options
     self.metrics = try PairMetrics(metrics, of: tables, in: session)
     groups = try JoinGroups(tables)
+    intake = JoinIntake(tables, hasOneQueue: options.sortsByTime)
     sides = try tables.shapes.map { try JoinSide(like: $0, garbageSize: options.garbageSize) }
     timeouts = options.delayedTime.map {
       JoinTimeouts(nanoseconds: AsofJoinCore.patience($0, tables.timeColumn().type))
@@ -86,35 +90,51 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
 
   var groupCount: Int { groups.count }
 
-  func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
-    for side in sides.indices { try sides[side].collectGarbage() }
-    var batch = try JoinBatch(
-      rows, groups: try groups.ids(of: rows, input: input), time: tables.sides[input].time)
-    for side in sides.indices { sides[side].makeQueues(max(groups.count, 1)) }
-    try batch.keepTimely(for: sides[input], in: input == 0 ? queue : { $0 })
-    let places = input == 0 ? batch.groups.map(queue) : batch.groups
-    try sides[input].append(batch.rows, to: places, groups: batch.groups, times: batch.times)
+  var turnTaker: (any TurnTakingJoin)? { timeouts == nil && metrics.ignoresBatches ? self : nil }
+
+  func take(
+    _ inputs: [TableSnapshot?], in turns: ArraySlice<JoinedMessages.Message>, at clock: any Clock,
+    _ results: EngineResults
+  ) throws {
+    try intake.begin(inputs, in: turns, &groups, &sides)
     let newest = newestRight
-    if input == 1 { newestRight = batch.times.reduce(newest, max) }
-    order.note(batch.times, input: input)
-    let behind: InputOrder.Inputs = order.behind
-    let isReplay: Bool = !behind.isEmpty || isHoldingBack
+    var due = Due()
+    var behind: InputOrder.Inputs = []
     do {
-      let touched: [Int] = sides[0].distinct(batch.groups.map(queue))
-      let due = isReplay && timeouts != nil ? dueInReplay(touched, behind, rowCount: batch.count) : due(in: touched)
-      try give(due, inReplay: isReplay, results)
-      finish(due)
-      if isReplay, timeouts != nil { holdBack(!behind.isEmpty, clock) }
+      for (index, turn) in turns.enumerated() {
+        if index > 0, watch?.isDue == true {
+          watch?.look(in: sides, tables, newestRight: newestRight, hint: Self.stallHint)
+        }
+        intake.admit(turn, to: &sides)
+        if turn.input == 1 { newestRight = intake.times.reduce(newestRight, max) }
+        order.note(intake.times, input: turn.input)
+        watch?.note(intake.times, input: turn.input)
+        behind = order.behind
+        let isReplay: Bool = !behind.isEmpty || isHoldingBack
+        let touched: [Int] = intake.queues.count > 1 ? sides[0].distinct(intake.queues) : intake.queues
+        if isReplay, timeouts != nil {
+          due = dueInReplay(touched, behind, rowCount: intake.times.count)
+        } else {
+          addDue(in: touched, to: &due)
+        }
+        try sort(&due, from: due.turns.count, inReplay: isReplay)
+        while due.turns.count < due.left.count { due.turns.append(index) }
+        intake.pass(due.leftEnds, in: &sides)
+        due.leftEnds.removeAll(keepingCapacity: true)
+      }
+      try give(due, results)
     } catch {
-      sides[input].takeBack(places)
+      intake.takeBack(&sides)
       newestRight = newest
       throw error
     }
-    droppedRowCount += rows.rowCount - batch.count
-    try results.rejected?.addLate(rows.columns, at: batch.lateRows, input: input)
-    if input == 0 || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : places, clock) }
+    if results.isAttributing { results.attribute(to: due.turns) }
+    droppedRowCount += intake.commit(&sides)
+    finish(due)
+    if !behind.isEmpty || isHoldingBack, timeouts != nil { holdBack(!behind.isEmpty, clock) }
+    if let rejected = results.rejected { try intake.addLateRows(of: inputs, to: rejected) }
+    if inputs[0] != nil || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : intake.queues, clock) }
     hasOldRows = false
-    watch?.note(batch.times, input: input)
   }
 
   // MARK: Waiting rows
@@ -126,11 +146,10 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   }
 
   func stallWarning(isFinal: Bool) -> EngineWarning? {
-    guard isFinal || watch?.isDue == true else { return nil }
-    return watch?.find(
-      in: sides, tables, newestRight: newestRight, isFinal: isFinal,
-      hint: "pass `delayedTime`, such as `delayedTime=5s`, to limit the wait")
+    watch?.warning(in: sides, tables, newestRight: newestRight, isFinal: isFinal, hint: Self.stallHint)
   }
+
+  private static let stallHint = "pass `delayedTime`, such as `delayedTime=5s`, to limit the wait"
 
   // MARK: Snapshots
 
@@ -153,12 +172,15 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     isHoldingBack = timeouts != nil && !due(in: Array(sides[0].queues.indices)).left.isEmpty
   }
 
-  /// The queue of the left rows of a group.
-  private func queue(_ group: Int) -> Int { options.sortsByTime ? 0 : group }
-
   /// - Parameter forced: for each queue up to which time rows wait no longer.
   private func due(in places: [Int], forced: [Int: Int64] = [:], within horizon: Horizon? = nil) -> Due {
     var due = Due()
+    addDue(in: places, forced: forced, within: horizon, to: &due)
+    return due
+  }
+
+  @inline(never)
+  private func addDue(in places: [Int], forced: [Int: Int64] = [:], within horizon: Horizon? = nil, to due: inout Due) {
     for place in places {
       let queue = sides[0].queues[place]
       var index = queue.first
@@ -173,7 +195,6 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
       }
       due.leftEnds.append((place, index))
     }
-    return due
   }
 
   private func isDue(_ queue: JoinSide.Queue, _ index: Int, _ forced: Int64?, _ horizon: Horizon?) -> Bool {
@@ -189,15 +210,17 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     return last - time > delay
   }
 
-  private func give(_ due: Due, inReplay isReplay: Bool, _ results: EngineResults) throws {
+  /// Sorts the rows that one batch or timer releases by time, if their receiver needs that.
+  private func sort(_ due: inout Due, from start: Int, inReplay isReplay: Bool) throws {
+    guard due.left.count > start + 1, order.sorts(before: due.leftEnds, of: sides[0], inReplay: isReplay),
+      let positions = try sides[0].timeOrder(of: Array(due.left[start...]), column: tables.sides[0].time)
+    else { return }
+    due.left.reorder(from: start, by: positions)
+    due.right.reorder(from: start, by: positions)
+  }
+
+  private func give(_ due: Due, _ results: EngineResults) throws {
     guard !due.left.isEmpty else { return }
-    var due = due
-    if order.sorts(before: due.leftEnds, of: sides[0], inReplay: isReplay),
-      let positions = try sides[0].timeOrder(of: due.left, column: tables.sides[0].time)
-    {
-      due.left = positions.map { due.left[$0] }
-      due.right = positions.map { due.right[$0] }
-    }
     let left = ChosenRows(columns: sides[0].columns, rows: due.left)
     let right = ChosenRows(columns: sides[1].columns, rows: due.right)
     let leading = (tables.sides[0].time.map { [$0] } ?? []) + tables.sides[0].keys
@@ -282,7 +305,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     // The timers wait for the end of a replay.
     let (now, count): (Int64, Int) = (clock.monotonicNanoseconds(), sides[0].queues.count)
     let expired: [Int: Int64] = behind.isEmpty ? timeouts?.takeExpired(now: now, among: count) ?? [:] : [:]
-    let due =
+    var due =
       isReplay
       ? dueInReplay([], behind, rowCount: nil, forced: expired) : due(in: expired.keys.sorted(), forced: expired)
     // Rows whose metrics fail are gone, so that they do not fail again and again.
@@ -290,6 +313,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin, WaitingJoin {
       finish(due)
       holdBack(!behind.isEmpty, clock)
     }
-    try give(due, inReplay: isReplay, results)
+    try sort(&due, from: 0, inReplay: isReplay)
+    try give(due, results)
   }
 }

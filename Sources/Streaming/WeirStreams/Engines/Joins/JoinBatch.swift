@@ -8,9 +8,6 @@ struct JoinBatch {
   /// The time of each row, in the unit of its column; 0 for a join without times.
   private(set) var times: [Int64]
 
-  /// The indices that the rows had which `keepTimely` has removed.
-  private(set) var lateRows: [Int] = []
-
   var count: Int { groups.count }
 
   init(_ rows: TableSnapshot, groups: [Int], time: Int?) throws {
@@ -32,23 +29,5 @@ struct JoinBatch {
     try rows.keep(positions)
     groups = positions.map { groups[$0] }
     times = positions.map { times[$0] }
-  }
-
-  /// Removes rows that have no time, or come after a later row of the same queue.
-  /// - Parameters:
-  ///   - places: the queue of a group.
-  ///   - side: where the rows are to go.
-  mutating func keepTimely(for side: JoinSide, in place: (Int) -> Int) throws {
-    var latest: [Int: Int64] = [:]
-    // Among ascending times no row comes after a later one of the batch.
-    let isAscending = times.indices.dropFirst().allSatisfy { times[$0 - 1] <= times[$0] }
-    let timely = times.indices.filter { row in
-      let queue = place(groups[row])
-      guard !times[row].isNull, times[row] >= latest[queue] ?? side.queues[queue].lastTime ?? .min else { return false }
-      if !isAscending { latest[queue] = times[row] }
-      return true
-    }
-    if timely.count < count { lateRows = Set(times.indices).subtracting(timely).sorted() }
-    try keep(timely)
   }
 }

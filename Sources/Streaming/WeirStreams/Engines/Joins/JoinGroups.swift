@@ -42,12 +42,30 @@ struct JoinGroups {
 
   /// The group of each row. New groups get the next numbers.
   mutating func ids(of rows: TableSnapshot, input: Int) throws -> [Int] {
-    let columns = try zip(keys[input], models).map { key, model in
-      let column = rows.columns[key]
-      return column.type == model.type && column.scale == model.scale
+    try ids(ofKeys: keys[input].map { rows.columns[$0] }, rowCount: rows.rowCount)
+  }
+
+  /// The same for the rows of both inputs, in the order of their turns.
+  @inline(never)
+  mutating func ids(of inputs: [TableSnapshot?], in turns: ArraySlice<JoinedMessages.Message>) throws -> [Int] {
+    guard let left = inputs[0], let right = inputs[1] else {
+      let input = inputs[0] == nil ? 1 : 0
+      return try inputs[input].map { try ids(of: $0, input: input) } ?? []
+    }
+    var rows: [Int] = []
+    for turn in turns { for row in turn.rows { rows.append(turn.input == 0 ? row : left.rowCount + row) } }
+    let columns = try zip(keys[0], keys[1]).map {
+      try JoinKeys.stacked(left.columns[$0], right.columns[$1]).gather(rows)
+    }
+    return try ids(ofKeys: columns, rowCount: rows.count)
+  }
+
+  private mutating func ids(ofKeys given: [Vector], rowCount: Int) throws -> [Int] {
+    let columns = try zip(given, models).map { column, model in
+      column.type == model.type && column.scale == model.scale
         ? column : try column.cast(to: model.type, scale: model.scale)
     }
-    let ids = try numbers.ids(of: columns, rowCount: rows.rowCount)
+    let ids = try numbers.ids(of: columns, rowCount: rowCount)
     for (row, id) in ids.enumerated() where id >= canMatch.count {
       canMatch.append(nullsJoin || columns.allSatisfy { !$0.isNull(at: row) })
     }

@@ -75,12 +75,21 @@ struct JoinSide {
   ///   - groups: the group of each row.
   ///   - times: as long as `groups`.
   mutating func append(_ rows: TableSnapshot, to places: [Int], groups: [Int], times: [Int64]) throws {
-    let first = try kept.append(rows)
-    for (row, place) in places.enumerated() {
-      queues[place].entries.append(Entry(row: first + row, group: groups[row], time: times[row]))
-    }
-    neededCount += places.count
+    let first = try keep(rows)
+    for (row, place) in places.enumerated() { add(first + row, of: groups[row], at: times[row], to: place) }
   }
+
+  /// Keeps the values of rows that `add` may put into queues.
+  /// - Returns: the number of the first of them.
+  mutating func keep(_ rows: TableSnapshot) throws -> Int { try kept.append(rows) }
+
+  mutating func add(_ row: Int, of group: Int, at time: Int64, to place: Int) {
+    queues[place].entries.append(Entry(row: row, group: group, time: time))
+    neededCount += 1
+  }
+
+  /// The time of the last row that has come to a queue; `Int64.min` for none. It is `mutating` to spare a copy.
+  mutating func lastTime(in place: Int) -> Int64 { queues[place].entries.last?.time ?? .min }
 
   /// Takes the rows of the last `append` back.
   mutating func takeBack(_ places: [Int]) {
@@ -91,8 +100,21 @@ struct JoinSide {
   /// The rows of a queue before `index` are no longer needed.
   mutating func drop(before index: Int, in place: Int) {
     guard index > queues[place].first else { return }
-    neededCount -= index - queues[place].first
+    _ = moveFirst(to: index, in: place)
+    shrink(place)
+  }
+
+  /// Sets the first row of a queue that is still needed, and returns the former one. The indices stay valid.
+  mutating func moveFirst(to index: Int, in place: Int) -> Int {
+    let former = queues[place].first
+    neededCount -= index - former
     queues[place].first = index
+    return former
+  }
+
+  /// Removes the entries that are no longer needed, if they are many.
+  mutating func shrink(_ place: Int) {
+    let index = queues[place].first
     guard index >= 8, index * 2 >= queues[place].count else { return }
     // The last row stays: `lastTime` is asked for later.
     let removed = min(index, queues[place].count - 1)

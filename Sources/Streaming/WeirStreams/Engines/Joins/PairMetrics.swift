@@ -15,6 +15,8 @@ struct ChosenRows {
 final class PairMetrics: SavedStates {
   /// A column for each metric, without rows.
   let columns: [Vector]
+  /// See `RowProgramBuilder.ignoresBatches`.
+  let ignoresBatches: Bool
   private let program: RowProgram
   private let columnsRead: Set<Int>
 
@@ -29,6 +31,7 @@ final class PairMetrics: SavedStates {
       author: session)
     columns = try metrics.flatMap { try builder.add($0) }
     program = builder.program()
+    ignoresBatches = builder.ignoresBatches
     columnsRead = builder.columnsRead
   }
 

@@ -3,7 +3,7 @@ import WeirTables
 /// Finds a key whose left rows the right input has left far behind, in a join with a queue for each key.
 ///
 ///     watch.note(batch.times, input: input)
-///     if watch.isDue { warning = watch.find(in: sides, tables, newestRight: newestRight, isFinal: false, hint: hint) }
+///     let warning = watch.warning(in: sides, tables, newestRight: newestRight, isFinal: false, hint: hint)
 struct StallWatch {
   /// The lag that is far for a key without any right row, and for a key whose right rows have stopped.
   private static let farMinutes: (unseen: Int, seen: Int) = (5, 30)
@@ -20,6 +20,8 @@ struct StallWatch {
   private var keyCount: Int = 0
   /// Whether the right input has passed a mark since then, or a left row has come that is far behind it.
   private var hasNews: Bool = false
+  /// The first warning that `look` has found.
+  private var found: EngineWarning?
 
   /// Whether a visit of all keys is worth its time. Small batches share one.
   var isDue: Bool { hasNews && unvisitedRowCount * 16 >= keyCount }
@@ -44,9 +46,25 @@ struct StallWatch {
     }
   }
 
-  /// The warning for the stalled key with the most rows.
+  /// Visits the keys between two turns of a call, as `warning` would after the first.
+  @inline(never)
+  mutating func look(in sides: [JoinSide], _ tables: JoinTables, newestRight: Int64, hint: String) {
+    if found == nil { found = find(in: sides, tables, newestRight: newestRight, isFinal: false, hint: hint) }
+    hasNews = false
+  }
+
+  /// The warning for the stalled key with the most rows, if a visit is due.
   /// - Parameter isFinal: whether no more rows will come.
-  mutating func find(
+  mutating func warning(
+    in sides: [JoinSide], _ tables: JoinTables, newestRight: Int64, isFinal: Bool, hint: String
+  )
+    -> EngineWarning?
+  {
+    found ?? (isFinal || isDue ? find(in: sides, tables, newestRight: newestRight, isFinal: isFinal, hint: hint) : nil)
+  }
+
+  @inline(never)
+  private mutating func find(
     in sides: [JoinSide], _ tables: JoinTables, newestRight: Int64, isFinal: Bool, hint: String
   )
     -> EngineWarning?

@@ -7,7 +7,7 @@ import WeirTables
 /// Joins each left row with the right rows of its group in a window around its time.
 ///
 /// A left row waits until a right row has come that lies behind its window.
-final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
+final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin, TurnTakingJoin {
   enum Window {
     /// From the time of the left row, in the unit of the time column. Both ends belong to the window.
     case span(from: Int64, to: Int64)
@@ -46,7 +46,9 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     var groups: [Int] = []
     /// Places in the queues of the right rows.
     var windows: [Range<Int>] = []
-    /// Behind the rows of `left` in each queue.
+    /// The turn that has released each left row.
+    var turns: [Int] = []
+    /// Behind the rows of `left` in each queue that the last turn has looked at.
     var leftEnds: [(place: Int, index: Int)] = []
     /// For each group the last of its left rows here.
     var latestTimes = GroupValues<Int64>()
@@ -74,6 +76,7 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   private var hasOldRows = false
   /// Nil where no row waits for ever.
   private var watch: StallWatch?
+  private let intake: JoinIntake
 
   /// - Parameter tables: both with a time column, unless the times are those at which rows come.
   init(_ metrics: [CodeObject], of tables: JoinTables, _ options: Options, in session: SessionContext) throws {
@@ -84,6 +87,7 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
       metrics, over: JoinedColumns(left.shape, left.name, right.shape, right.name), leftCount: left.shape.columns.count,
       author: session)
     groups = try JoinGroups(tables)
+    intake = JoinIntake(tables, hasOneQueue: options.sortsByTime)
     sides = try tables.shapes.map { try JoinSide(like: $0, garbageSize: options.garbageSize) }
     let time = options.usesSystemTime ? try Vector.empty(.timestamp) : tables.timeColumn()
     timeouts = WindowJoinCore.patience(options, time.type).map { JoinTimeouts(nanoseconds: $0) }
@@ -118,37 +122,52 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
 
   var groupCount: Int { groups.count }
 
-  func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
-    for side in sides.indices { try sides[side].collectGarbage() }
-    let ids = try groups.ids(of: rows, input: input)
-    for side in sides.indices { sides[side].makeQueues(max(groups.count, 1)) }
+  /// Each left row has to give one result, whose type is known.
+  var turnTaker: (any TurnTakingJoin)? {
+    let isOfRows: Bool = timeouts == nil && !options.usesSystemTime && options.purgeInterval == nil
+    let isKnown: Bool = !program.isForEachRow.contains(true) && !program.samples.contains { $0.type == .void }
+    return isOfRows && isKnown ? self : nil
+  }
+
+  func take(
+    _ inputs: [TableSnapshot?], in turns: ArraySlice<JoinedMessages.Message>, at clock: any Clock,
+    _ results: EngineResults
+  ) throws {
+    let moment: Int64? = options.usesSystemTime ? clock.localNanoseconds() / 1_000_000 : nil
+    try intake.begin(inputs, in: turns, at: moment, &groups, &sides)
     while joinedTimes.count < groups.count { joinedTimes.append(nil) }
-    var batch =
-      try options.usesSystemTime
-      ? JoinBatch(rows, groups: ids, at: clock.localNanoseconds() / 1_000_000)
-      : JoinBatch(rows, groups: ids, time: tables.sides[input].time)
-    if !options.usesSystemTime { try batch.keepTimely(for: sides[input], in: input == 0 ? queue : { $0 }) }
-    let places = input == 0 ? batch.groups.map(queue) : batch.groups
-    try sides[input].append(batch.rows, to: places, groups: batch.groups, times: batch.times)
-    order.note(batch.times, input: input)
     let newest = newestRight
-    if input == 1 { newestRight = batch.times.reduce(newest, max) }
+    var due = Due()
     do {
-      let due = due(in: input == 0 ? sides[0].distinct(places) : queuesWaiting(for: batch))
+      for (index, turn) in turns.enumerated() {
+        if index > 0, watch?.isDue == true {
+          watch?.look(in: sides, tables, newestRight: newestRight, hint: Self.stallHint)
+        }
+        intake.admit(turn, to: &sides)
+        order.note(intake.times, input: turn.input)
+        watch?.note(intake.times, input: turn.input)
+        if turn.input == 1 { newestRight = intake.times.reduce(newestRight, max) }
+        addDue(in: queues(touchedBy: turn.input), to: &due)
+        try sort(&due, from: due.turns.count)
+        while due.turns.count < due.left.count { due.turns.append(index) }
+        intake.pass(due.leftEnds, in: &sides)
+        for (place, _) in due.leftEnds { expect(place) }
+        due.leftEnds.removeAll(keepingCapacity: true)
+      }
       try give(due, results)
-      finish(due)
     } catch {
-      sides[input].takeBack(places)
+      intake.takeBack(&sides)
       newestRight = newest
       waiting.invalidate()
       throw error
     }
-    droppedRowCount += rows.rowCount - batch.count
-    try results.rejected?.addLate(rows.columns, at: batch.lateRows, input: input)
-    if input == 0 || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : places, clock) }
-    if input == 1 { purge(clock) }
+    if results.isAttributing { results.attribute(to: due.turns) }
+    droppedRowCount += intake.commit(&sides)
+    finish(due)
+    if let rejected = results.rejected { try intake.addLateRows(of: inputs, to: rejected) }
+    if inputs[0] != nil || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : intake.queues, clock) }
+    if inputs[1] != nil { purge(clock) }
     hasOldRows = false
-    watch?.note(batch.times, input: input)
   }
 
   // MARK: Waiting rows
@@ -161,12 +180,12 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   }
 
   func stallWarning(isFinal: Bool) -> EngineWarning? {
-    guard isFinal || watch?.isDue == true else { return nil }
-    return watch?.find(
-      in: sides, tables, newestRight: newestRight, isFinal: isFinal,
-      hint: "the window 0:0 waits without limit, whatever `maxDelayedTime` is; pass `sortByTime=true` if both inputs "
-        + "are sorted by time")
+    watch?.warning(in: sides, tables, newestRight: newestRight, isFinal: isFinal, hint: Self.stallHint)
   }
+
+  private static let stallHint =
+    "the window 0:0 waits without limit, whatever `maxDelayedTime` is; pass `sortByTime=true` if both inputs are "
+    + "sorted by time"
 
   // MARK: Snapshots
 
@@ -195,15 +214,16 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     hasOldRows = true
   }
 
-  /// The queue of the left rows of a group.
-  private func queue(_ group: Int) -> Int { options.sortsByTime ? 0 : group }
-
-  /// The left queues that right rows may end windows in: those of their groups, and those that have waited too long.
-  private func queuesWaiting(for batch: JoinBatch) -> [Int] {
-    let own = batch.groups.map(queue)
-    guard !options.sortsByTime, let end = windowEnd else { return sides[0].distinct(own) }
-    let bound = newestRight.clampedSum(-options.maxDelayedTime).clampedDifference(end)
-    return sides[0].distinct(own + waiting.take(before: bound, groupCount: sides[0].queues.count))
+  /// The left queues in which the last turn may end windows: those of its groups, and after right rows those that have
+  /// waited too long.
+  private func queues(touchedBy input: Int) -> [Int] {
+    var places = intake.queues
+    if input == 1, !options.sortsByTime, let end = windowEnd {
+      let bound = newestRight.clampedSum(-options.maxDelayedTime).clampedDifference(end)
+      let overdue = waiting.take(before: bound, groupCount: sides[0].queues.count)
+      if !overdue.isEmpty { places += overdue }
+    }
+    return places.count > 1 ? sides[0].distinct(places) : places
   }
 
   // MARK: Windows
@@ -218,8 +238,8 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
   }
 
   /// - Parameter forced: for each queue up to which time rows wait no longer.
-  private func due(in places: [Int], forced: [Int: Int64] = [:]) -> Due {
-    var due = Due()
+  @inline(never)
+  private func addDue(in places: [Int], forced: [Int: Int64] = [:], to due: inout Due) {
     for place in places {
       let queue = sides[0].queues[place]
       var index = queue.first
@@ -234,7 +254,6 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
       }
       due.leftEnds.append((place, index))
     }
-    return due
   }
 
   private func isDue(_ group: Int, _ time: Int64) -> Bool {
@@ -268,12 +287,18 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     }
   }
 
+  /// Lets right rows of other groups end the first window of a queue.
+  private func expect(_ place: Int) {
+    guard !options.sortsByTime, windowEnd != nil, case let queue = sides[0].queues[place], !queue.isEmpty else {
+      return
+    }
+    waiting.add(place, at: queue.entries[queue.first].time)
+  }
+
   private func finish(_ due: Due) {
     for (place, index) in due.leftEnds {
       sides[0].drop(before: index, in: place)
-      let queue = sides[0].queues[place]
-      guard !queue.isEmpty, !options.sortsByTime, windowEnd != nil else { continue }
-      waiting.add(place, at: queue.entries[queue.first].time)
+      expect(place)
     }
     for (group, time) in due.latestTimes.entries {
       joinedTimes[group] = time
@@ -294,16 +319,18 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
 
   // MARK: Results
 
+  /// Sorts the rows that one batch or timer releases by time, if their receiver needs that.
+  private func sort(_ due: inout Due, from start: Int) throws {
+    guard due.left.count > start + 1, order.sorts(before: due.leftEnds, of: sides[0], inReplay: !order.behind.isEmpty),
+      let positions = try sides[0].timeOrder(of: Array(due.left[start...]), column: tables.sides[0].time)
+    else { return }
+    due.left.reorder(from: start, by: positions)
+    due.groups.reorder(from: start, by: positions)
+    due.windows.reorder(from: start, by: positions)
+  }
+
   private func give(_ due: Due, _ results: EngineResults) throws {
     guard !due.left.isEmpty else { return }
-    var due = due
-    if order.sorts(before: due.leftEnds, of: sides[0], inReplay: !order.behind.isEmpty),
-      let positions = try sides[0].timeOrder(of: due.left, column: tables.sides[0].time)
-    {
-      due.left = positions.map { due.left[$0] }
-      due.groups = positions.map { due.groups[$0] }
-      due.windows = positions.map { due.windows[$0] }
-    }
     try results.failures.isolating(due.left.count) { index in
       guard let index else { return try compute(due, results) }
       var one = due
@@ -416,9 +443,11 @@ final class WindowJoinCore: SavedCore, OrderedJoin, WaitingJoin {
     }
     let count: Int = sides[0].queues.count
     guard let expired = timeouts?.takeExpired(now: clock.monotonicNanoseconds(), among: count) else { return }
-    let due = due(in: expired.keys.sorted(), forced: expired)
+    var due = Due()
+    addDue(in: expired.keys.sorted(), forced: expired, to: &due)
     // Rows whose metrics fail are gone, so that they do not fail again and again.
     defer { finish(due) }
+    try sort(&due, from: 0)
     try give(due, results)
   }
 

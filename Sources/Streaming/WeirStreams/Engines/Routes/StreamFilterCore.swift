@@ -121,6 +121,18 @@ final class StreamFilterCore: RoutingCore {
       }
       return first?.rule
     }
+    if let (join, sides) = join(fedBy: decoded) {
+      var turns: [JoinedMessages.Message] = []
+      while let rule = nextRule() {
+        let start: Int = given[rule]
+        repeat { given[rule] += 1 } while nextRule() == rule
+        let input: Int = rule == sides[0] ? 0 : 1
+        turns.append(JoinedMessages.Message(input: input, rows: start..<given[rule], cause: turns.count))
+      }
+      let failures = JoinedFailures(collecting: nil)
+      try join.append(JoinedMessages(turns, of: sides.map { decoded[$0]?.columns ?? [] }, failures))
+      for failure in failures.thrown.sorted(by: { $0.cause < $1.cause }) { try branches.note(failure.error) }
+    }
     while let rule = nextRule() {
       let start: Int = given[rule]
       repeat { given[rule] += 1 } while nextRule() == rule
@@ -139,6 +151,19 @@ final class StreamFilterCore: RoutingCore {
         try give(rows.columns.map { $0.slice(start, count) }, to: rules[rule], clock)
       }
     }
+  }
+
+  /// The join whose two inputs get all rows of a batch, and the rule of each input; nil if there is none that takes
+  /// them at once.
+  private func join(fedBy decoded: [RowBytes.Decoded?]) -> (StreamEngine, sides: [Int])? {
+    var sides: [Int] = decoded.indices.filter { decoded[$0] != nil }
+    guard Shortcut.joinedRows.isOn, sides.count == 2, sides.allSatisfy({ decoded[$0]?.failure == nil }),
+      rules.allSatisfy({ if case .table = $0.condition { $0.output.isPlain } else { false } }),
+      let first = rules[sides[0]].output.input, let second = rules[sides[1]].output.input,
+      first.engine === second.engine, first.index != second.index, first.engine.takesJoinedRows
+    else { return nil }
+    if first.index == 1 { sides.reverse() }
+    return (first.engine, sides)
   }
 
   private func give(_ columns: [Vector], to rule: Rule, _ clock: any Clock) throws {

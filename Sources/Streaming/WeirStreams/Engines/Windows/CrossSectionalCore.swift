@@ -74,16 +74,30 @@ final class CrossSectionalCore: SavedCore {
   /// Takes a row of the latest time that triggers nothing.
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome {
     guard let column = definition.times?.column, !definition.skipsOldGroups, scalars.fit(values),
-      case let time = values[column].rawInteger, !values[column].isNull
+      !values[column].isNull, isQuiet(values[column].rawInteger, after: 0), try section.overwrite(values)
     else { return .refused }
-    switch definition.trigger {
-    case .count(let count, _) where time == state.latestTime && (!state.isPending || state.rowCount + 1 < count):
-      guard try section.overwrite(values) else { return .refused }
-      state.rowCount += 1
-    case .interval where time < state.intervalEnd ?? .min: guard try section.overwrite(values) else { return .refused }
-    default: return .refused
-    }
+    if case .count = definition.trigger { state.rowCount += 1 }
     return .noResult
+  }
+
+  /// The rows that trigger nothing.
+  func joinableRowCount(of rows: TableSnapshot, from first: Int) -> Int? {
+    guard let column = definition.times?.column.map({ rows.columns[$0] }), !usesClock else { return nil }
+    var row = first
+    while row < rows.rowCount, !column.isNull(at: row), isQuiet(column.cell(at: row).rawInteger, after: row - first) {
+      row += 1
+    }
+    return row - first
+  }
+
+  /// Whether a row with this time triggers nothing, after some others of that kind.
+  @inline(__always)
+  private func isQuiet(_ time: Int64, after others: Int) -> Bool {
+    switch definition.trigger {
+    case .count(let count, _): time == state.latestTime && (!state.isPending || state.rowCount + others + 1 < count)
+    case .interval: time < state.intervalEnd ?? .min
+    default: false
+    }
   }
 
   private func add(_ rows: TableSnapshot, _ clock: any Clock, _ results: EngineResults) throws {

@@ -71,6 +71,8 @@ class GroupWindows {
 
   // What each kind of windows does in its own way.
 
+  /// Whether only rows close windows, and the end of a batch closes none.
+  var ignoresBatches: Bool { false }
   /// Looks at the times of a batch before it changes anything.
   /// - Throws: `.value` for times that would keep the engine busy for ever.
   func check(_ times: UnsafePointer<Int64>, count: Int) throws {}

@@ -66,6 +66,11 @@ final class StepWindows: GroupWindows {
   /// Of all rows.
   private var latestTime = Int64.min
 
+  /// A window that another group has closed still takes the later rows of the same batch.
+  override var ignoresBatches: Bool {
+    rules.updates == nil && rules.isLastMoment == nil && rules.day == nil && rules.forceAfter == nil
+  }
+
   override func check(_ times: UnsafePointer<Int64>, count: Int) throws {
     guard rules.fills else { return }
     for row in 0..<count where times[row] > latestTime {

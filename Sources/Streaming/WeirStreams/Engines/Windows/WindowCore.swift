@@ -52,7 +52,10 @@ final class WindowCore: SavedCore {
   private var urgentRow: Int?
   /// The rows of the batch that `assignSlots` has dropped.
   private var lateRows: [Int] = []
+  /// For each closed window, the row of the batch that has closed it.
+  private var closingRows: [Int] = []
   let usesClock: Bool
+  let ignoresBatches: Bool
   private let ids = PlainMemory<Int32>()
   private let slots = PlainMemory<Int32>()
   private let times = PlainMemory<Int64>()
@@ -83,6 +86,7 @@ final class WindowCore: SavedCore {
     let updatesByClock = if case .every? = states.windows.updateRule { true } else { false }
     usesClock =
       updatesByClock || definition.times == nil || definition.idleNanoseconds != nil || definition.sessionEnds != nil
+    ignoresBatches = !usesClock && definition.purgeInterval == nil && states.windows.ignoresBatches
     quietTimeColumn = keyColumns.count < 2 && !usesClock ? definition.times?.column : nil
     resultColumns =
       [try WindowTimes.column([], definition.times?.type ?? .timestamp)] + keyColumns.map { shape.columns[$0] }
@@ -118,6 +122,7 @@ final class WindowCore: SavedCore {
   /// Reads the time and finds the group of each row.
   private func prepare(_ rows: TableSnapshot, _ clock: any Clock) throws {
     if !lateRows.isEmpty { lateRows = [] }
+    if !closingRows.isEmpty { closingRows.removeAll(keepingCapacity: true) }
     if definition.purgeInterval != nil { try purge(at: clock) }
     if windows.hasForgotten { try keep((0..<windows.groups.count).filter { windows.groups[$0].lastTime != .min }) }
     readTimes(rows, clock)
@@ -216,6 +221,7 @@ final class WindowCore: SavedCore {
       let droppedCount: Int = windows.droppedCount
       slots[row] = windows.slot(for: times[row], of: Int(ids[row]))
       if windows.droppedCount != droppedCount { lateRows.append(row) }
+      while closingRows.count < windows.closed.count { closingRows.append(row) }
       if windows.isUrgent { break }
       row += 1
     }
@@ -227,6 +233,8 @@ final class WindowCore: SavedCore {
     try states.add(rows, to: slots.base + rows.lowerBound)
     guard windows.closed.count > 0 else { return }
     try results.failures.isolating(windows.closed.count) { try results.add(try columns(of: windows.closed.only($0))) }
+    if results.isAttributing { results.attribute(to: closingRows) }
+    closingRows.removeAll(keepingCapacity: true)
     if let rejected = results.rejected, rejected.hasFailures {
       let names: [String] = ["time"] + keyColumns.map { shape.names[$0] }
       try rejected.addFailedResults(names: names, try leadingColumns(of: windows.closed))
