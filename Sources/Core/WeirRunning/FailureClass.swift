@@ -20,21 +20,23 @@ package enum FailureClass: Equatable {
 
   package enum Reason {
     case interruption
-    /// A function has met a fault of the disk, or another writer.
+    /// A function has met a fault of the disk, another writer, or a Raft group without a leader.
     case storage
   }
+
+  private static let outages: [ErrorCause?] = [
+    .diskFull, .systemLimit, .deviceFailure, .writeConflict, .noLeader, .brokerOutage,
+  ]
 
   /// - Parameter target: the table, if the error is that of Weir's own write; nil for a computation or a function.
   @inline(never)
   package init(of error: any Error, writing target: EmbeddedValue? = nil) {
     let error: ScriptError = ScriptError(error, at: .none)
-    // A replicated table reports a missing leader without a cause.
-    let lacksLeader: Bool = error.kind == .value && error.cause == nil && target?.cell.table?.isReplicated == true
     if error.kind == .interrupted {
       self = .stop(.interruption)
-    } else if [.diskFull, .systemLimit, .deviceFailure, .writeConflict].contains(error.cause) {
+    } else if Self.outages.contains(error.cause) {
       self = target == nil ? .stop(.storage) : .passing
-    } else if error.kind == .io || lacksLeader {
+    } else if error.kind == .io {
       self = target == nil ? .undelivered : .passing
     } else {
       self = error.kind == .memory || error.cause == .warning ? .undelivered : .rejected

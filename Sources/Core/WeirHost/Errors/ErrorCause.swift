@@ -14,6 +14,10 @@ package enum ErrorCause: Sendable, Equatable {
   case deviceFailure
   /// Another writer has the partition.
   case writeConflict
+  /// No leader of a Raft group has confirmed the request. A write may still take effect.
+  case noLeader
+  /// The brokers have not confirmed messages that were sent to them.
+  case brokerOutage
   /// The process lacks a resource or a permission of the system, such as a file descriptor.
   case systemLimit
   /// A spill file cannot be made, written or read.

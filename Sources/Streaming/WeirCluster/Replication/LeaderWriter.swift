@@ -44,13 +44,16 @@ final class LeaderWriter: RowTarget {
     if TableTransaction.isRunning { throw Table.replicatedInTransaction }
     return try cluster.whileTaken {
       if let streamID {
+        guard
+          cluster.loop.perform({ group.table(name)?.id ?? (group.activeLeader == nil ? streamID : nil) }) == streamID
+        else { throw KernelError(missing: .table, "the replicated table \(name) is gone") }
         return try group.append(try replica.prepared(columns), to: streamID, session: 0, sequence: 0, for: node)
       }
       guard let leader = try group.findLeader(for: node, atMost: group.patience) else { throw group.notLeader(nil) }
       // A new leader may not have applied the last changes yet, on which this one builds.
       try group.readBarrier(on: leader, .readIndex)
       guard let table = cluster.loop.perform({ group.machine(of: leader).versions.table(name) }) else {
-        throw KernelError.value(VersionMachine.missing(name))
+        throw KernelError(missing: .table, VersionMachine.missing(name))
       }
       return try table.append(columns)
     }

@@ -8,20 +8,22 @@ extension ReplicationGroup {
   /// How long a script waits for a majority: time enough for an election and its repetition.
   var patience: Int64 { settings.electionTimeout * 5 }
 
-  static let unknownOutcome = KernelError.value("The append timed out; its outcome is unknown.")
+  static let unknownOutcome = KernelError(.value, "The append timed out; its outcome is unknown.", cause: .noLeader)
 
   /// The documented text, from which clients learn where to go.
   func notLeader(_ leader: NodeID?) -> KernelError {
     guard let leader else {
       return KernelError(.value, "<UnknownLeader>leader is temporarily unavailable", hint: electionHint)
+        .caused(by: .noLeader)
     }
     return KernelError(
       .value, "<NotLeader>\(nodes[leader].address)",
-      hint: "raft group \(id) is led by \(ClusterLink.directions(to: [nodes[leader].alias]))")
+      hint: "raft group \(id) is led by \(ClusterLink.directions(to: [nodes[leader].alias]))", cause: .noLeader)
   }
 
   var notElected: KernelError {
     KernelError(.value, "The leader has not been elected. Try again later. RefId: S03020", hint: electionHint)
+      .caused(by: .noLeader)
   }
 
   private var electionHint: String {

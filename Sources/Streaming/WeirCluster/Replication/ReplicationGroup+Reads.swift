@@ -12,8 +12,9 @@ extension ReplicationGroup {
       if case .read(_?)? = try ask(node, atMost: settings.electionTimeout, { .read(ticket: $0, mode) }) { return }
       clock.sleep(nanoseconds: Self.retryInterval)
     }
-    throw KernelError.value(
-      "No majority of raft group \(id) confirms that the rows on \(nodes[node].alias) are the latest.")
+    throw KernelError(
+      .value, "No majority of raft group \(id) confirms that the rows on \(nodes[node].alias) are the latest.",
+      cause: .noLeader)
   }
 
   private static let retryInterval: Int64 = 50_000_000

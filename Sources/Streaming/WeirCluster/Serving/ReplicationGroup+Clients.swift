@@ -37,7 +37,7 @@ extension ReplicationGroup {
     guard let request = ClusterRequest.current, request.node == node else { return notLeader(leader) }
     let text = "<NotLeader>\(nodes[leader ?? node].address)"
     request.noteRedirection(text)
-    return .value(text)
+    return KernelError(.value, text, cause: .noLeader)
   }
 
   /// Commits a command on a node that leads, within `patience`.

@@ -335,7 +335,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   /// Nobody waits for the start on a new leader, so that is tried again whatever has failed.
   private func isPassing(_ error: any Error) -> Bool {
     guard folder.group == nil else { return !isFenced }
-    return [.diskFull, GraphRounds.divergenceCause].contains(ErrorCause.of(error))
+    return FailureClass(of: error) == .stop(.storage) || ErrorCause.of(error) == GraphRounds.divergenceCause
   }
 
   func retryPart(of name: String) -> RetryScheduler.Part { RetryScheduler.Part(.graph, name, of: self) }
