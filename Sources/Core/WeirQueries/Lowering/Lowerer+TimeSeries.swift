@@ -231,7 +231,7 @@ struct CapturedNodes {
         let value = try node.eval(frame)
         if value.isVoid, ExactForm.isVariable(name) { continue }
         values[name] = EmbeddedValue(value, name: name)
-      } catch let error as ScriptError where error.kind == .name {
+      } catch let error as ScriptError where error.kind == .name && !(node is SnapshotNode) {
         // The variable has no value yet. The word may be a column or an alias, and otherwise the binder reports it.
         continue
       }
