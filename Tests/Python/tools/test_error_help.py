@@ -109,6 +109,10 @@ def test_a_name_that_the_script_defines_is_not_foreign(tmp_path: Path) -> None:
     assert "also `ones`" in errors and "also `zeros`" not in errors
 
 
+def test_a_function_of_a_module_is_not_foreign(tmp_path: Path) -> None:
+    assert "also `" not in run(tmp_path, "-c", 'mqtt::subscribe("localhost")').stderr
+
+
 @pytest.mark.parametrize(
     ("query", "form"),
     [

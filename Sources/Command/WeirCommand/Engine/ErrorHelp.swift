@@ -80,7 +80,7 @@ final class ErrorHelp {
       // SQL's window functions are valid before `over`.
       let isWindow: Bool = texts[index...].prefix(20).drop { $0 != ")" }.dropFirst().first?.lowercased() == "over"
       guard token.kind == .identifier, token.keyword == .none || name == "range", !isWindow,
-        !token.flags.contains(.timeSeries),
+        !token.flags.contains(.timeSeries), index == 0 || texts[index - 1] != "::",
         texts[index + 1] == "(" || ["True", "False", "None"].contains(name), skipped.insert(name).inserted,
         !Self.clauseWords.contains(name.lowercased()), session.function(named: name) == nil,
         !session.globals.isDefined(name),
