@@ -166,8 +166,13 @@ var targets: [Target] = [
   module(
     "WeirConnect", in: "Streaming", hot,
     imports: [
-      "WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables",
-      "WeirHost", "WeirWire", "WeirRunning",
+      "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost",
+    ]),
+  module(
+    "WeirBrokers", in: "Streaming", hot + compact,
+    imports: [
+      "WeirConnect", "WeirStreams", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost", "WeirWire",
+      "WeirRunning", "WeirLog",
     ]),
   module(
     "WeirGraphs", in: "Streaming", hot + compact,
@@ -222,6 +227,7 @@ var targets: [Target] = [
       "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirSyntax",
       "WeirTables", "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest",
       "WeirConnect", "WeirStorage", "CWeir", "WeirScience", "WeirAdmin", "WeirPortability", "WeirGraphs",
+      "WeirBrokers",
     ]),
   module("WeirFoundation", in: "Libraries", standard, imports: ["Weir"]),
   module(

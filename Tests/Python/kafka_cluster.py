@@ -11,6 +11,8 @@ The mock keeps only about 5 MB of a partition. A group needs three seconds for i
 
 import ctypes
 import json
+import socket
+import struct
 import time
 from collections.abc import Iterable
 from typing import Any
@@ -18,6 +20,8 @@ from typing import Any
 from confluent_kafka import Consumer, Message, Producer, TopicPartition
 
 BROKERS = (1, 2, 3)
+# The numbers of requests in Kafka's protocol.
+PRODUCE, OFFSET_COMMIT = 0, 8
 QUICK = {"reconnect.backoff.ms": "50", "reconnect.backoff.max.ms": "200"}
 MEMBER = {
     "session.timeout.ms": "3000",
@@ -67,6 +71,21 @@ class Cluster:
         for broker in brokers or BROKERS:
             self._call("mock_broker_set_up", self._mock, broker)
 
+    def delay(self, milliseconds: int) -> None:
+        for broker in BROKERS:
+            self._call("mock_broker_set_rtt", self._mock, broker, milliseconds)
+
+    def refuse(self, request: int, *codes: int) -> None:
+        """Answers the next requests of one kind with errors."""
+        errors = (ctypes.c_int * len(codes))(*codes)
+        self._call("mock_push_request_errors_array", self._mock, request, ctypes.c_size_t(len(codes)), errors)
+
+    def accept(self, request: int) -> None:
+        self._call("mock_clear_request_errors", self._mock, request)
+
+    def fail_topic(self, topic: str, code: int) -> None:
+        self._call("mock_topic_set_error", self._mock, topic.encode(), code)
+
     def config(self, group: str | None = None, **more: str) -> str:
         """The dictionary `config` in a script. A keyword has `_` for each point of its setting."""
         member = {"group.id": group, **MEMBER} if group else {}
@@ -85,6 +104,33 @@ class Cluster:
             )
         assert self._producer.flush(60) == 0
         assert not any(errors)
+
+    def send_marker(self, topic: str) -> None:
+        """Adds the commit marker of a transaction to partition 0, in the format 2 of Kafka's protocol guide."""
+        record = bytes([0, 0, 0, 8]) + struct.pack(">hh", 0, 1) + bytes([12]) + bytes(6) + b"\0"
+        body = struct.pack(">hiqqqhii", 0x30, 0, 1, 1, -1, -1, -1, 1) + bytes([2 * len(record)]) + record
+        crc = 0xFFFFFFFF
+        for byte in body:
+            crc ^= byte
+            for _ in range(8):
+                crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
+        batch = struct.pack(">qiibI", 0, len(body) + 9, 0, 2, crc ^ 0xFFFFFFFF) + body
+        request = struct.pack(">hhihhhiih", 0, 3, 1, -1, -1, 1, 5000, 1, len(topic)) + topic.encode()
+        request += struct.pack(">iii", 1, 0, len(batch)) + batch
+        with socket.create_connection(("127.0.0.1", self.ports[0])) as link:
+            link.sendall(struct.pack(">i", len(request)) + request)
+            link.recv(4096)
+
+    def offsets(self, topic: str, partition: int = 0) -> range:
+        consumer = Consumer(self._settings({"group.id": "reader"}))
+        low, high = consumer.get_watermark_offsets(TopicPartition(topic, partition), 60)
+        consumer.close()
+        return range(low, high)
+
+    def commit(self, group: str, topic: str, offset: int, partition: int = 0) -> None:
+        consumer = Consumer(self._settings({"group.id": group}))
+        consumer.commit(offsets=[TopicPartition(topic, partition, offset)], asynchronous=False)
+        consumer.close()
 
     def read(self, topic: str, count: int, partition: int = 0) -> list[Message]:
         """The first messages of a partition."""

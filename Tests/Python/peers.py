@@ -81,6 +81,8 @@ def certificate(folder, name, subject=f"IP:{HOST}"):
 class Broker:
     """One mosquitto. A second start takes the port of the first."""
 
+    PERSISTENT = "allow_anonymous true\npersistence true\npersistence_location ./"
+
     def __init__(self, folder):
         self.folder, self.port, self.process = folder, free_port(), None
         self.place = f'"{HOST}", {self.port}'

@@ -28,10 +28,11 @@ enum ModuleBorders {
     "WeirEvents": ["WeirWire"],
     "WeirBacktest": ["WeirStreams"],
     "WeirGraphs": ["WeirStreams", "WeirAdmin"],
-    "WeirConnect": ["WeirWire", "WeirBuiltins"],
+    "WeirConnect": ["WeirBuiltins", "WeirStorage"],
+    "WeirBrokers": ["WeirConnect", "WeirWire"],
     "Weir": [
       "WeirScience", "WeirAdmin", "WeirCluster", "WeirPortability", "WeirWide", "WeirSearch", "WeirEvents",
-      "WeirBacktest", "WeirArrow", "WeirConnect", "WeirGraphs", "CWeir",
+      "WeirBacktest", "WeirArrow", "WeirBrokers", "WeirGraphs", "CWeir",
     ],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1"],
     "WeirFoundation": ["Weir"],

@@ -19,7 +19,7 @@ extension LanguageCatalog {
 
     hape searchSql createSearchTable existsSearchTable loadSearchTable wideRows
 
-    getStreamTopology kafka::getBadMessages mqtt::getBadMessages
+    getStreamTopology kafka::getBadMessages mqtt::getBadMessages kafka::resendBadMessages mqtt::resendBadMessages
 
     cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isScalar isSet isTable isTuple isVector
     errorTrace saveChart scriptDirectory

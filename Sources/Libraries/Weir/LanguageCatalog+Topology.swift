@@ -1,4 +1,4 @@
-import WeirConnect
+import WeirBrokers
 import WeirGraphs
 import WeirRuntime
 import WeirSeries
@@ -39,14 +39,9 @@ extension LanguageCatalog {
     return .table(try columns.table())
   }
 
-  /// The counts of MQTT's subscriptions, for the server, which does not import their module.
-  package static func mqttCounts(in session: SessionContext) -> [(id: String, queued: Int, dropped: Int, failed: Int)] {
-    MQTTBoard.of(session).messageCounts
-  }
-
-  /// The counts of Kafka's jobs, for the server.
-  package static func kafkaCounts(in session: SessionContext) -> [(name: String, lag: Int, done: Int, failed: Int)] {
-    KafkaBoard.of(session).messageCounts
+  /// The figures of MQTT's subscriptions and Kafka's jobs, for the server, which does not import their module.
+  package static func feedFigures(in session: SessionContext) -> (mqtt: [FeedFigures], kafka: [FeedFigures]) {
+    (MQTTBoard.of(session).figures, KafkaBoard.of(session).figures)
   }
 
   /// Nodes for the tables that are read or written and not shared, such as time-series tables.

@@ -1,6 +1,7 @@
 import WeirAdmin
 import WeirArrow
 import WeirBacktest
+import WeirBrokers
 import WeirBuiltins
 import WeirCluster
 import WeirConnect

@@ -3,12 +3,12 @@ import WeirRuntime
 import WeirTables
 
 /// The dictionary `config` of a function that connects. Its errors show no value, which may be a secret.
-struct ConnectionConfig {
+package struct ConnectionConfig {
   private let entries: DictionaryObject?
   private let session: SessionContext
 
   /// - Throws: `.value` for a key that is not among `keys`.
-  init(_ call: borrowing Call, keys: [String]) throws {
+  package init(_ call: borrowing Call, keys: [String]) throws {
     let index = call.index(of: "config")
     session = call.session
     entries = call.has(index) && !call[index].isVoid ? try call.dictionary(index) : nil
@@ -23,7 +23,7 @@ struct ConnectionConfig {
     return try entries.value(.string(key)) ?? .void
   }
 
-  func string(_ key: String) throws -> String? {
+  package func string(_ key: String) throws -> String? {
     let value = try self.value(key)
     guard !value.isVoid else { return nil }
     guard let text = value.textValue, !text.utf8.contains(0) else {
@@ -32,7 +32,7 @@ struct ConnectionConfig {
     return text.isEmpty ? nil : text
   }
 
-  func number(_ key: String, in range: ClosedRange<Int>) throws -> Int? {
+  package func number(_ key: String, in range: ClosedRange<Int>) throws -> Int? {
     let value = try self.value(key)
     guard !value.isVoid else { return nil }
     guard !value.isHeap, [.integral, .logical].contains(value.elementType.category),
@@ -41,11 +41,11 @@ struct ConnectionConfig {
     return Int(value.rawInteger)
   }
 
-  func flag(_ key: String) throws -> Bool? { try number(key, in: 0...1).map { $0 == 1 } }
+  package func flag(_ key: String) throws -> Bool? { try number(key, in: 0...1).map { $0 == 1 } }
 
   /// The path of a file that a library opens, past the file rules of the host.
   /// - Throws: `.unsupported` for a client of a server, `.io` for a missing or forbidden file.
-  func file(_ key: String) throws -> String? {
+  package func file(_ key: String) throws -> String? {
     guard let path = try string(key) else { return nil }
     if session.restriction != nil {
       do { return try session.host.disk.canonical(path) } catch { throw KernelError(converting: error) }
@@ -58,7 +58,7 @@ struct ConnectionConfig {
 
 extension Builtin {
   /// A function that takes passwords. Its errors have its name, and do not show an argument of a wrong type.
-  static func connecting(_ signature: String, body: @escaping Body) -> Builtin {
+  package static func connecting(_ signature: String, body: @escaping Body) -> Builtin {
     Builtin(signature) { call in
       do { return try naming(call.name) { try body(call) } } catch let error as KernelError where error.kind == .type {
         let text = error.text.utf8

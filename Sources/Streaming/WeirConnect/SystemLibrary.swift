@@ -1,7 +1,7 @@
 import WeirHost
 
 /// A shared library of the system that a plug-in needs.
-struct SystemLibrary {
+package struct SystemLibrary {
   private let library: DynamicLibrary
   private let prefix: String
 
@@ -9,7 +9,7 @@ struct SystemLibrary {
   ///   - files: the names to try, unless the environment variable `variable` has a path.
   ///   - prefix: the start of the names of its functions.
   /// - Throws: `.unsupported`, with the Debian package to install.
-  init(_ files: [String], variable: String?, package: String, prefix: String) throws {
+  package init(_ files: [String], variable: String?, package: String, prefix: String) throws {
     guard DynamicLibrary.isSupported else {
       throw KernelError(
         .unsupported, "this statically linked `weir` cannot load \(files[0])",
@@ -30,7 +30,7 @@ struct SystemLibrary {
   }
 
   /// - Precondition: `Function` is the C type of the function.
-  func callAsFunction<Function>(_ name: String) throws -> Function {
+  package func callAsFunction<Function>(_ name: String) throws -> Function {
     guard let address = library.symbol(prefix + name) else {
       throw KernelError.unsupported("the system's library is too old: it lacks \(prefix)\(name)")
     }

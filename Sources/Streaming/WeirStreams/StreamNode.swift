@@ -112,7 +112,7 @@ extension StreamHub {
     node.rows = subscription.counts.processed
     node.backlogRows = subscription.queueDepth()
     node.failedRows = subscription.counts.failed
-    node.error = viewer.shown(subscription.lastErrorText, of: subscription)
+    node.error = viewer.shown(subscription.progress.sends.outage?.text ?? subscription.lastErrorText, of: subscription)
     return node
   }
 }

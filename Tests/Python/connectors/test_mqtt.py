@@ -98,7 +98,7 @@ def test_bad_messages_are_counted_and_kept(session, broker):
     assert {"`id` must be INT, got '1.5'", "the message is larger than 16 MiB"} <= set(kept.error)
     broker.send(*["no"] * 300, *records([3]))
     eventually(lambda: session.run("size(t)") == 3)
-    assert (stat(session, "failedPackets"), session.run("size(mqtt::getBadMessages())")) == (310, 100)
+    assert (stat(session, "failedPackets"), session.run("size(mqtt::getBadMessages())")) == (310, 310)
 
 
 def test_a_row_that_the_table_refuses_costs_no_other(session, broker):

@@ -14,7 +14,7 @@ from peers import HOST, Broker, allowing, client, eventually, printed, weir
 TABLE = "share streamTable(1:0, [`v], [INT]) as t\ngo\n"
 PARSER = "mqtt::createCsvParser([INT])"
 KEPT = '{subscribeID: "a", cleanSession: false}'
-PERSISTENT = "allow_anonymous true\npersistence true\npersistence_location ./"
+PERSISTENT = Broker.PERSISTENT
 # The handler `held` waits while the table `gate` is empty.
 HELD = """share table(1:0, [`v], [INT]) as gate
 go

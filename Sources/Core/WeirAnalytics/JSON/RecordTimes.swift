@@ -7,8 +7,15 @@ package protocol InstantTarget: RowTarget {
   /// The zone of the times without a zone that the table is given.
   var zone: TimeZone { get }
 
-  /// Adds rows as `append` does, but DATETIME, TIMESTAMP and NANOTIMESTAMP columns are in UTC.
-  func append(inUTC columns: [Vector]) throws -> Int
+  /// The columns of `columnShape`, followed by the tags of a super table.
+  func shapeWithTags() throws -> TableSnapshot
+
+  /// Adds rows by the names of their columns.
+  /// - Parameter inUTC: the indices of the DATETIME, TIMESTAMP and NANOTIMESTAMP columns that are in UTC.
+  func append(_ rows: TableSnapshot, inUTC: [Int]) throws
+
+  /// The result of `select first, second, max(column) from table group by first, second`.
+  func greatest(_ column: String, by first: String, _ second: String) throws -> Cell
 }
 
 /// Reads the times of messages. An integer, and a string with `Z` or an offset, is an instant. Any other string is a

@@ -62,6 +62,10 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
   /// - Returns: nil when there is no such table.
   func feed(_ name: String, _ hasRemoved: Bool, inUTC: Bool, in session: SessionContext) throws -> Table?
 
+  /// The log of a topic, as a consumer group reads it.
+  /// - Returns: nil when the name is that of no topic, or there is no data directory for its log.
+  func log(ofTopic name: String, group: String, in session: SessionContext) throws -> (any TopicSource)?
+
   /// The rows of a table for an ordinary query, in a table that cannot be changed.
   func table(_ name: QualifiedName, in session: SessionContext) throws -> Table
 

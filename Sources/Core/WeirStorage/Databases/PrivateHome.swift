@@ -6,7 +6,7 @@ package enum PrivateHome {
   private static let markName: String = "private.lock"
 
   private static let ownNames: [String] = [
-    "accounts", "catalogs", "cluster", "clusters", "dfs", "functionViews", "hdfs", "marketHoliday", "notify",
+    "accounts", "catalogs", "cluster", "clusters", "dfs", "feeds", "functionViews", "hdfs", "marketHoliday", "notify",
     "persistence", "scheduledJobs", "search", "series", "streamGraphs", "streamlog", "topics", "wide", "reserve.lock",
     "lock", "lost+found", Inventory.folderName, BackupFolder.ownName,
   ]

@@ -31,8 +31,9 @@ struct MetricsPage {
     let streams = try SeriesSite.of(session).sampleStreams()
     addMemoryUses(streams, in: session)
     addStreams(streams, now: session.host.clock.monotonicNanoseconds())
-    addMQTT(LanguageCatalog.mqttCounts(in: session))
-    addKafka(LanguageCatalog.kafkaCounts(in: session))
+    let feeds = LanguageCatalog.feedFigures(in: session)
+    addMQTT(feeds.mqtt)
+    addKafka(feeds.kafka)
     for metric in SeriesSite.of(session).storageFigures.metrics {
       add(metric.name, type: metric.type, metric.help, [([:], "\(metric.value)")])
     }
@@ -102,18 +103,23 @@ struct MetricsPage {
       samples { Int((now - $0.time) / 1_000_000_000) })
   }
 
-  private mutating func addMQTT(_ subscriptions: [(id: String, queued: Int, dropped: Int, failed: Int)]) {
-    func samples(_ values: [Int]) -> [Sample] { zip(subscriptions, values).map { (["subscription": $0.id], "\($1)") } }
-    add("mqtt_queued_messages", type: "gauge", "Messages that wait.", samples(subscriptions.map(\.queued)))
-    add(counter: "mqtt_dropped_messages", "Messages that no handler got.", samples(subscriptions.map(\.dropped)))
-    add(counter: "mqtt_failed_messages", "Messages that were rejected.", samples(subscriptions.map(\.failed)))
+  private mutating func addMQTT(_ feeds: [FeedFigures]) {
+    func samples(_ value: (FeedFigures) -> Int) -> [Sample] {
+      feeds.map { (["subscription": $0.name], "\(value($0))") }
+    }
+    add("mqtt_running", type: "gauge", "0 while it cannot read or write.", samples { $0.isRunning ? 1 : 0 })
+    add("mqtt_queued_messages", type: "gauge", "Messages that wait.", samples { $0.waiting })
+    add(counter: "mqtt_dropped_messages", "Messages that no handler got.", samples { $0.lost })
+    add(counter: "mqtt_failed_messages", "Messages that were rejected.", samples { $0.failed })
   }
 
-  private mutating func addKafka(_ jobs: [(name: String, lag: Int, done: Int, failed: Int)]) {
-    func samples(_ values: [Int]) -> [Sample] { zip(jobs, values).map { (["action": $0.name], "\($1)") } }
-    add("kafka_lag_messages", type: "gauge", "Messages that are not in the table yet.", samples(jobs.map(\.lag)))
-    add(counter: "kafka_processed_messages", "Messages that the table has taken.", samples(jobs.map(\.done)))
-    add(counter: "kafka_failed_messages", "Messages that were rejected.", samples(jobs.map(\.failed)))
+  private mutating func addKafka(_ feeds: [FeedFigures]) {
+    func samples(_ value: (FeedFigures) -> Int) -> [Sample] { feeds.map { (["action": $0.name], "\(value($0))") } }
+    add("kafka_running", type: "gauge", "0 while a job cannot read or write.", samples { $0.isRunning ? 1 : 0 })
+    add("kafka_lag_messages", type: "gauge", "Messages that are not in the table yet.", samples { $0.waiting })
+    add(counter: "kafka_processed_messages", "Messages that the table has taken.", samples { $0.processed })
+    add(counter: "kafka_failed_messages", "Messages that were rejected.", samples { $0.failed })
+    add(counter: "kafka_missing_messages", "Messages that the broker has deleted unread.", samples { $0.lost })
   }
 
   private mutating func addSubscriptions(_ subscriptions: [StreamHub.SubscriptionLag]) {

@@ -140,6 +140,13 @@ final class ForeignImport {
       }
     }
     if storedCount == 0 { try checkOrder(rows.names, receiver) }
-    storedCount += try instants?.append(inUTC: rows.columns) ?? receiver.append(rows.columns)
+    // An append of any other number of columns gives the error for that.
+    guard let instants, case let names = try instants.shapeWithTags().names,
+      try [names.count, instants.columnShape().names.count].contains(rows.columns.count)
+    else { return storedCount += try receiver.append(rows.columns) }
+    try instants.append(
+      try TableSnapshot(names: Array(names.prefix(rows.columns.count)), columns: rows.columns),
+      inUTC: rows.columns.indices.filter { rows.columns[$0].rowType.isDateTime })
+    storedCount += rows.rowCount
   }
 }

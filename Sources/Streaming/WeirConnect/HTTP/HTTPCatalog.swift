@@ -14,6 +14,11 @@ package enum HTTPCatalog {
       function("Delete"),
     ] + MailCatalog.declarations
 
+  /// The file at a URL.
+  package static func locate(_ url: String, in session: SessionContext) throws -> DataFile {
+    try ObjectDisk.locate(url, in: session)
+  }
+
   private static let usualMilliseconds = 60_000
 
   private static func function(_ verb: String) -> Builtin {

@@ -26,6 +26,7 @@ package struct PartHealth {
   fileprivate init(of node: PipelineNode) {
     hasLostRows = node.outputs.hasLostRows.load(ordering: .relaxed)
     isBlocked = node.outputs.isRefused.load(ordering: .relaxed) || node.lane?.isBlocked == true
+    if node.allSends.contains(where: { $0.outage != nil }) { isBlocked = true }
     needsRestart = node.loss != nil
     let lanes: [DispatchLane] = node.lane.map { [$0] } ?? node.engine?.lanes ?? []
     isSlow = lanes.contains { Self.isSlow(since: $0.busySince, at: node.hub.now) }

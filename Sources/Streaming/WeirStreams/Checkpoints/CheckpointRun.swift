@@ -1,5 +1,6 @@
 import WeirHost
 import WeirLog
+import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -14,7 +15,7 @@ final class CheckpointRun: @unchecked Sendable {
   let start: Int64
   /// The time at which it gives up if the pipeline has not come to rest.
   let deadline: Int64
-  /// Whether the states are so large that a worker leaves them to another thread.
+  /// Whether a worker leaves it to another thread, because the states are large or brokers have yet to answer.
   let isLarge: Bool
   /// The origin whose next statement waits for the checkpoint.
   let origin: RowOrigin?
@@ -31,6 +32,8 @@ final class CheckpointRun: @unchecked Sendable {
   /// The journals of graphs, with their last rounds.
   private var journals: [(journal: PipelineJournal, round: Int)] = []
   private var isCopied = false
+  /// The last messages that functions had sent to brokers when the states were copied.
+  private var sent: [PendingSends.Mark] = []
 
   private static let patienceNanoseconds: Int64 = 10_000_000_000
   private static let largeBytes = 1 << 20
@@ -48,7 +51,7 @@ final class CheckpointRun: @unchecked Sendable {
     lease = pipeline.lease
     start = hub.now
     deadline = start + Self.patienceNanoseconds << Int64(min(pipeline.stallCount, 6))
-    isLarge = pipeline.nodes.reduce(0) { $0 + $1.status.bytes } >= Self.largeBytes
+    isLarge = pipeline.nodes.reduce(0) { $0 + $1.status.bytes } >= Self.largeBytes || !pipeline.sendMarks.isEmpty
     self.origin = isLarge ? nil : origin
     hub.pipelines.runs.append(self)
     setHold(self)
@@ -77,6 +80,7 @@ final class CheckpointRun: @unchecked Sendable {
     if let loss = hub.monitor.withLock({ pipeline.nodes.compactMap { $0.loss }.first }) {
       throw KernelError(.runtime, "a batch was not completed (\(loss)); restart the pipeline to compute it again")
     }
+    for mark in hub.monitor.withLock({ pipeline.sendMarks }) { try mark.sends.requireNoOutage() }
     hub.deliverForCheckpoint()
     var visitCount: Int?
     var hasStalled = false
@@ -121,6 +125,7 @@ final class CheckpointRun: @unchecked Sendable {
         assert(source.pipelineNode.lastInnerArrival != nil || !source.isBusy, "\(offset.topic) runs while it is held")
       }
       isCopied = true
+      sent = pipeline.sendMarks
       for node in pipeline.nodes {
         assert(node.visitorCount == 0 && !node.isSaving, "a checkpoint has copied a pipeline that is at work")
         node.isSaving = true
@@ -135,6 +140,7 @@ final class CheckpointRun: @unchecked Sendable {
   }
 
   private func write() throws {
+    for mark in sent { try mark.sends.wait(through: mark.number) }
     for table in subscriptions.map({ $0.table }) + written.map({ $0.table }) {
       try (table.sink as? TablePersistence)?.makeDurable()
     }
@@ -162,7 +168,7 @@ final class CheckpointRun: @unchecked Sendable {
   func end(_ failure: ScriptError?) {
     let first: PipelineNode = engines[0].pipelineNode
     let part: RetryScheduler.Part = RetryScheduler.Part(.checkpoint, engines[0].name, of: first)
-    let isRetried: Bool = failure?.cause == .diskFull || failure?.cause == .systemLimit
+    let isRetried: Bool = failure.map { $0.kind == .io && FailureClass(of: $0) == .stop(.storage) } ?? false
     var notice: String?
     var hasRecovered: Bool = false
     let next: [CheckpointRun] = hub.monitor.withLock {

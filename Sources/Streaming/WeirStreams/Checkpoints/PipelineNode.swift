@@ -16,6 +16,7 @@ final class PipelineNode: @unchecked Sendable {
   /// Nil unless it is a part of a stream graph.
   let owner: PipelineOwner? = PipelineOwner.builder
   let outputs = PipelineOutputs()
+  let sends: PendingSends = PendingSends()
   /// Identifies it in a journal.
   let key: UInt64
   /// Whether it belongs to a pipeline. It stays set at the end of the site, so that a last batch stores no offset.

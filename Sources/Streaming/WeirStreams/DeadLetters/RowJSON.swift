@@ -9,7 +9,7 @@ package enum RowJSON {
   /// Ends the name of the member that has any other value of a tuple, as a `SavedValue` in hexadecimal digits.
   package static let bytesSuffix: String = "$bytes"
 
-  static func object(_ row: Int, of rows: TableSnapshot) -> String {
+  package static func object(_ row: Int, of rows: TableSnapshot) -> String {
     var members: [String] = []
     for (name, column) in zip(rows.names, rows.columns) {
       members.append(string(name) + ":" + (row < column.count ? text(column.cell(at: row)) : "null"))

@@ -30,7 +30,7 @@ enum SubscriptionArguments {
       throw KernelError.unsupported("\(call.name): there is no `udpMulticast`, because rows stay in this process")
     }
     let name = try call.publisherName(Place.tableName)
-    let remote = try remoteStream(name, call)
+    let remote = try remoteStream(name, call) ?? topicFeed(name, call)
     let hasRemoved = try call.bool(Place.changes, default: false)
     // The hub exists before the table is looked up, so that it hears of a drop in between.
     let hub = try StreamHub.of(call.session)
@@ -76,9 +76,19 @@ enum SubscriptionArguments {
     let advice =
       isWide
       ? "read the changes since the last run with `getWideTableChangelog`, or with a chain of DataX jobs"
-      : "query the rows since the last run, or append to a persisted stream table"
+      : "in a data directory, subscribe to a topic on the table, without `changes`: see `create topic`"
     guard offset != MessageBlock.stored else { throw KernelError(.value, text, hint: advice) }
     call.session.site.notifyOnce(["\(text); \(advice)"])
+  }
+
+  /// The feed of a subscription to a time-series topic that stores its offset; nil for any other subscription.
+  private static func topicFeed(_ name: String, _ call: borrowing Call) throws -> (any RemoteStream)? {
+    guard try call.bool(Place.persistOffset, default: false), try !call.bool(Place.changes, default: false),
+      call.session.shared.value(name) == nil, case let group = "subscription_" + (try actionName(call)).lowercased(),
+      let log = try call.session.timeSeries?.log(ofTopic: name, group: group, in: call.session)
+    else { return nil }
+    guard try offset(call) <= 0 else { throw call.invalid(Place.offset, "must be 0, -1, -2 or -3 for a topic") }
+    return TopicFeed(name, log, from: try offset(call), in: call.session)
   }
 
   private static func remoteStream(_ name: String, _ call: borrowing Call) throws -> (any RemoteStream)? {

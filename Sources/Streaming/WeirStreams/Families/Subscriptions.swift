@@ -25,10 +25,11 @@ extension StreamCatalog {
       let hub = try StreamHub.of(call.session)
       let topic = hub.topic(table, action, at: try SubscriptionArguments.server(call, 0), call.session.site)
       if try call.bool(3, default: true) { try hub.requireAccess(toOffsetOf: topic, in: call.session) }
+      let feed: TopicFeed? = hub.topicFeed(of: topic)
       guard try hub.unsubscribe(topic) else {
         throw KernelError.value("The subscription to \(table)/\(action) doesn't exist.")
       }
-      if try call.bool(3, default: true) { try hub.releaseOffset(of: topic) }
+      if try call.bool(3, default: true) { try feed?.removeOffset() ?? hub.releaseOffset(of: topic) }
       return .missing
     },
     Builtin("stopPublishTable(host, port, tableName, [actionName], [removeOffset=true])") { call in

@@ -203,6 +203,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   private func storedOffset(
     _ topic: String, _ request: SubscriptionRequest, _ site: Site
   ) throws -> (any OffsetStore)? {
+    if let feed = request.remote as? TopicFeed { return feed }
     // The folder learns the alias of the publisher while its cluster is there.
     if request.remote != nil { _ = offsetFolder.key(of: topic) }
     guard request.options.persistsOffset else { return nil }
@@ -216,6 +217,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// The last offset that was stored for a topic; nil for none.
   func processedOffset(of topic: String) throws -> Int? {
     if !Self.isInsideNode { try monitor.withLock { topics[topic]?.journal }?.settleIfPossible() }
+    if let offset = topicFeed(of: topic)?.offset { return offset }
     return try offsets(on: monitor.withLock { topics[topic]?.pipelineNode.owner?.disk }).stored(topic)
   }
 
@@ -405,6 +407,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       try journal.settleIfPossible()
       journal.forgetReceipts()
     }
+    if !StreamHub.isInsideNode { subscription.progress.sends.releaseOffsets() }
     if !StreamHub.isInsideNode { try wait(looksAtClock: false) { !subscription.progress.awaitsReceivers } }
     try awaitCheckpoints(of: subscription.pipelineNode, storesOffsets: true)
     // After a failure of the disk, the journal goes on trying, and has reported that.

@@ -34,6 +34,7 @@ final class SubscriptionProgress: @unchecked Sendable {
   /// Nil without `persistOffset`.
   let store: (any OffsetStore)?
   let hasFile: Bool
+  let sends: PendingSends = PendingSends()
   /// Whether the checkpoints of its Raft group have taken over the offset.
   private let isLeased = Atomic<Bool>(false)
   private var followsCheckpoints: Bool { hasFile || isLeased.load(ordering: .relaxed) }

@@ -157,21 +157,45 @@ extension SeriesWriter: UnreadRowsSource {
 extension SeriesWriter: InstantTarget {
   package var zone: TimeZone { session.seriesZone }
 
-  package func append(inUTC columns: [Vector]) throws -> Int {
-    let zone = zone
-    guard !zone.isUTC else { return try append(columns) }
-    let precision = try site.lock.withLock(on: scope) {
-      try findTarget()
-      return target.database.precision
+  package func shapeWithTags() throws -> TableSnapshot {
+    let shape: TableSnapshot = try columnShape()
+    let (tags, precision): ([SeriesColumn], TimePrecision) = site.lock.withLock(on: scope) {
+      (target.ownStore == nil ? [] : target.altered.tags, target.database.precision)
     }
-    let (shape, clock) = (try columnShape().columns, SeriesClock(precision: precision, zone: .utc))
-    return try append(
-      try columns.enumerated().map { index, values in
-        guard values.rowType.isDateTime, index < shape.count else { return values }
-        // A timestamp column takes integers as ticks. A column of another type gets the time that a script would see.
-        return shape[index].type.isDateTime
-          ? try clock.ticks(ofShown: values) : try ZoneConversion.convert(values, from: .utc, to: zone)
-      })
+    return try TableSnapshot(
+      names: shape.names + tags.map(\.name),
+      columns: shape.columns + tags.map { try $0.type.storage(precision).empty() })
+  }
+
+  package func append(_ given: TableSnapshot, inUTC: [Int]) throws {
+    var (rows, insert): (TableSnapshot, BulkInsert) = (given, BulkInsert(site, session))
+    if !inUTC.isEmpty, !zone.isUTC {
+      let shape: TableSnapshot = try shapeWithTags()
+      for index in inUTC {
+        if let own = shape.columnIndex(rows.names[index]), shape.columns[own].type.isDateTime {
+          insert.utcColumns.insert(rows.names[index].lowercased())
+        } else {
+          // A column of another type gets the time that a script would see.
+          rows.columns[index] = try ZoneConversion.convert(rows.columns[index], from: .utc, to: zone)
+        }
+      }
+    } else if rows.rowCount == 1, try rows.names == columnShape().names, try appendAsRow(rows.columns) != nil {
+      return
+    }
+    try site.withLock(on: scope, reads: false) {
+      try findTarget()
+      _ = try insert.insert(rows, into: target, columns: rows.names)
+    }
+  }
+
+  package func greatest(_ column: String, by first: String, _ second: String) throws -> Cell {
+    var query: SelectStatement = site.query(of: name)
+    let keys: [SelectItem] = [first, second].map { SelectItem(expression: Expression(.quotedColumn($0))) }
+    let argument = Argument(value: Expression(.quotedColumn(column)))
+    let greatest = Expression(.call(Expression(.name(Name("max"))), [argument]))
+    query.items = keys + [SelectItem(expression: greatest)]
+    query.grouping = [GroupingClause(kind: .group, keys: keys, span: .none)]
+    return try site.select(query, [:], maySpill: false, in: session)
   }
 }
 

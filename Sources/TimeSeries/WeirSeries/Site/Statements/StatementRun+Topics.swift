@@ -64,7 +64,7 @@ extension StatementRun {
 
   /// Binds a topic on one table.
   /// - Returns: its table, and no projection for all columns of a super table.
-  fileprivate func rows(
+  func rows(
     ofTopic create: CreateNamedStatement, _ names: TopicNames
   ) throws -> (source: SeriesSource, projection: TopicProjection?) {
     func refusal(_ text: String) -> ScriptError { ScriptError(.unsupported, text, at: create.name.span) }

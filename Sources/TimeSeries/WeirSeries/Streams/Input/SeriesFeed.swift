@@ -61,15 +61,29 @@ final class SeriesFeed {
     let first = change.inserted.isEmpty ? Int.max : change.inserted[0]
     let removed = hasRemoved ? gone.filter { $0 < first }.sorted() : []
     let new = change.inserted.map { $0 }.filter { !gone.contains($0) }
-    var rows = try source.read(RowNumbers(removed + new))
-    var batch: RowBatch { RowBatch(rows.columns, count: rows.count, now: clock.precision.ticks(ofNanoseconds: now)) }
-    let kept = try projection.filter?.trueRows(in: batch) ?? Array(0..<rows.count)
-    if kept.count < rows.count { try rows.keep(kept) }
+    let rows = try source.read(RowNumbers(removed + new))
+    return try self.rows(of: rows.columns, count: rows.count, removedCount: removed.count, now: now)
+  }
+
+  /// The rows of the stream table for a message of its topic.
+  /// - Parameter columns: those of the topic's source.
+  func rows(of message: TopicRows, _ columns: [SeriesSource.Column], now: Int64) throws -> [Vector] {
+    let empty: Vector = try Vector.empty(.long)
+    let inputs = try columns.indices.map { projection.used.contains($0) ? try message.values(of: columns[$0]) : empty }
+    return try rows(of: inputs, count: message.count, removedCount: 0, now: now)
+  }
+
+  private func rows(of inputs: [Vector], count: Int, removedCount: Int, now: Int64) throws -> [Vector] {
+    var batch = RowBatch(inputs, count: count, now: clock.precision.ticks(ofNanoseconds: now))
+    let kept = try projection.filter?.trueRows(in: batch) ?? Array(0..<count)
+    if kept.count < count {
+      batch = RowBatch(try inputs.map { $0.isEmpty ? $0 : try $0.gather(kept) }, count: kept.count, now: batch.now)
+    }
     var columns = try zip(projection.columns, projection.items).map { column, item in
       let values = try item.values(batch)
       return try column.type.form == .time ? clock.shown(values) : fitted(values, of: column)
     }
-    if hasRemoved { columns.append(try FixedVector(words: kept.map { $0 < removed.count ? -1 : 1 }).cast(to: .int)) }
+    if hasRemoved { columns.append(try FixedVector(words: kept.map { $0 < removedCount ? -1 : 1 }).cast(to: .int)) }
     return columns
   }
 
