@@ -174,8 +174,9 @@ final class PartitionStarts {
       isContinued = state.durable > offset
       fallback = isContinued ? offset : nil
     } else {
-      let writer: UInt64? =
-        saved?.writer ?? (commits ? nil : WriteMark.key("\(session.user)\n\(store.name)\n\(name(of: key))"))
+      // Without commits, only `positionColumns` let a job go on where one of another name has stopped.
+      let owner: String = columns == nil ? "\(session.user)\n\(store.name)\n" : ""
+      let writer: UInt64? = saved?.writer ?? (commits ? nil : WriteMark.key(owner + name(of: key)))
       let (marks, first): ((low: Int64, high: Int64), Int64) = (try watermarks(of: key), settings.firstOffset)
       // With `latest`, the job would skip the messages that have come since its commit was lost.
       let resumed: Int64? = commits && first == PartitionOffset.end ? saved?.durable : nil
