@@ -17,10 +17,8 @@ import WeirTables
 public final class Session {
   package let context: SessionContext
   private let collector: LastValueSink
-  /// The plans of `execute` and `query`. They may refer to tables, so they are released before the workspace.
-  private(set) var units = UnitCache()
-  /// Nil for a closed session.
-  private(set) var workspace: Workspace? { willSet { units = UnitCache() } }
+  /// Nil for a closed session. Plans may refer to tables, so they are released before the workspace.
+  private(set) var workspace: Workspace? { willSet { context.forgetPlans() } }
   /// How many scripts and calls run, one within the other.
   private var runCount = 0
   /// The subscriptions of `subscribe`, which end with `close`.
@@ -55,7 +53,10 @@ public final class Session {
       .makeSession(at: workspace.site, output: collector)
   }
 
-  deinit { workspace?.didRelease(context) }
+  deinit {
+    context.forgetPlans()
+    workspace?.didRelease(context)
+  }
 
   /// Runs a script and gives the value of its last expression statement; nil when there is none.
   ///
@@ -67,13 +68,13 @@ public final class Session {
   /// - Throws: `WeirError`.
   @discardableResult
   public func evaluate(_ script: String, name: String = "script", timeLimit: Swift.Duration? = nil) throws -> Value? {
-    try values(timeLimit: timeLimit) { try context.run(script, name: name) }.last
+    try values(timeLimit: timeLimit) { try context.runRequest(script, name: name) }.last
   }
 
   /// Runs a script, and gives the value of its last statement; nil when that has none.
   /// - Parameter show: gets the values of the statements before the last, in order with the printed lines.
   package func valueOfLastStatement(_ script: String, name: String, show: ((Value) -> Void)? = nil) throws -> Value? {
-    try valueOfLastStatement(show: show) { try context.run(script, name: name) }
+    try valueOfLastStatement(show: show) { try context.runRequest(script, name: name) }
   }
 
   /// Runs a cell of a notebook. All cells of a session count as one file that is read again.

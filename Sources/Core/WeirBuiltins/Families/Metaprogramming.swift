@@ -44,6 +44,9 @@ extension StandardCatalog {
       }
       let variables = try call.session.keepingBuiltins(in: try CodeVariables.read(call, 2))
       let text = try call.string(0)
+      if dialect == .ddb, let result = try call.session.evaluatePlanned(text, of: call.name, variables: variables) {
+        return result
+      }
       let contents = try naming(call.name) {
         try dialect.parseEach(text, of: call.name, variables: variables, in: call.session)
       }

@@ -486,7 +486,8 @@ extension Lowerer {
         table: table, columns: columns, values: nodes, parameters: parameters, query: nil, span: span)
       action.isCompound = words.subqueries.count > 1
       let names = (groups.first ?? []).map { value -> String in
-        if case .member(_, let member)? = value?.kind { member.columnName ?? "" } else { value?.plainName ?? "" }
+        guard let value, !LiteralLifting.wasLiteral(value) else { return "" }
+        return if case .member(_, let member) = value.kind { member.columnName ?? "" } else { value.plainName ?? "" }
       }
       if names.count > 1, names.contains(where: { !$0.isEmpty }), span != .none { action.valueNames = names }
       return action

@@ -53,6 +53,7 @@ extension Lowerer {
     if isPortable, recorder == nil, let refusal = series.refusals(of: query.statement, in: session).first {
       return failed(refusal)
     }
+    session.discardPlan()
     do {
       let divided = try series.divided(query, in: session) { self.isVariable($0, scope) }
       return ComputedColumnsNode(lowerSelect(divided, scope, outer: nil, at: span))

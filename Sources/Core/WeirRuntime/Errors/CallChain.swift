@@ -25,6 +25,10 @@ package struct CallChain: Sendable {
     entries.append(Entry(function: function, span: .none))
   }
 
+  mutating func relocate(by plan: CachedPlan) {
+    for index in entries.indices { entries[index].span = plan.relocated(entries[index].span) }
+  }
+
   /// The function that the error left last was called at `span`.
   mutating func place(at span: SourceSpan) {
     guard let last = entries.indices.last, entries[last].span == .none else { return }

@@ -14,14 +14,9 @@ extension Lowerer {
     return isKnown ? SchemaTableNode(StoredName.schema(words.dropLast()), words[words.count - 1], expression.span) : nil
   }
 
-  /// True also when the catalogs cannot be read: the statement then fails with the reason.
-  private func isCatalog(_ name: String) -> Bool {
-    do { return try unitCatalogs.contains(name) || session.databases.schemas.exists(name) } catch { return true }
-  }
+  private func isCatalog(_ name: String) -> Bool { unitCatalogs.contains(name) || session.answer(.isCatalog, name) }
 
-  func isSchema(_ name: String) -> Bool {
-    do { return try unitSchemas.contains(name) || session.databases.schemas.hasSchema(name) } catch { return false }
-  }
+  func isSchema(_ name: String) -> Bool { unitSchemas.contains(name) || session.answer(.isSchema, name) }
 
   /// Whether a name is that of a schema, or of the one that stream graphs have in every catalog.
   func isSchemaOfTables(_ name: String) -> Bool { name == GraphHooks.tableSchema || isSchema(name) }

@@ -13,7 +13,7 @@ extension Lowerer {
     guard target.columns.isEmpty, case .call(let table, let arguments) = target.table.kind,
       let name = timeSeriesTable(table, scope)?.last,
       target.subtable != nil || unitTables.contains(name.text.lowercased())
-        || session.timeSeries?.hasTable(name.seriesText, in: session) == true
+        || session.answer(.isSeriesTable, name.seriesText)
     else { return target }
     let columns = arguments.compactMap { $0.keyword == nil ? $0.value.flatMap(timeSeriesWord(qualifying:)) : nil }
     guard columns.count == arguments.count else { return target }
@@ -30,8 +30,8 @@ extension Lowerer {
 
   /// Whether the database in use has a table of this name, or an earlier statement of the unit makes it.
   package func knowsTimeSeriesTable(_ name: String) -> Bool {
-    guard usesTimeSeries, let series = session.timeSeries else { return false }
-    return unitTables.contains(name.lowercased()) || series.hasTable(name.lowercased(), in: session)
+    guard usesTimeSeries, session.timeSeries != nil else { return false }
+    return unitTables.contains(name.lowercased()) || session.answer(.isSeriesTable, name.lowercased())
   }
 
   package func isTimeSeries(_ statement: Statement, _ scope: Scope) -> Bool {

@@ -45,7 +45,7 @@ extension SessionContext {
   }
 
   /// An error inside code that came as a string has no place in any source: it gets that of the call.
-  private func placeable(_ error: any Error) -> any Error {
+  func placeable(_ error: any Error) -> any Error {
     guard var placed = error as? ScriptError, sources[placed.span] == nil else { return error }
     placed.span = .none
     return placed

@@ -297,8 +297,13 @@ extension SessionContext {
 
   /// The function view called `name`, or else a function that stored code has brought along.
   func storedFunction(named name: String) -> Function? {
+    guard answer(.isStoredFunction, name) else { return nil }
     guard let view = keptView(name), !view.isModule else { return carrier(of: name)?.functions[name] }
     return define(name, from: view.unit)
+  }
+
+  func hasStoredFunction(named name: String) -> Bool {
+    keptView(name)?.isModule == false || modules.carried[name] != nil
   }
 
   /// The hint for the name of a function view whose text an earlier release accepted, and this one rejects; nil for any

@@ -24,14 +24,14 @@ package struct UnitReader {
     return statements
   }
 
-  /// Reads a text that may have parameters. The files that it includes have none.
+  /// Reads a text with its words and parameters. The files that it includes have no parameters.
   /// - Throws: as `read`.
-  func readBound(
-    _ source: SourceText
+  func read(
+    _ source: SourceText, takesParameters: Bool
   ) throws -> (statements: [Statement], parameters: ScriptParameters, words: Set<String>) {
-    let (statements, expansion) = expand(source, takesParameters: true)
+    let (statements, expansion) = expand(source, takesParameters: takesParameters)
     guard expansion.errors.isEmpty else { throw UnitErrors(expansion.errors) }
-    return (statements, expansion.parameters, expansion.words)
+    return (statements, expansion.parameters, takesParameters ? expansion.words : TextLiteral.words(in: source))
   }
 
   /// The statements without a syntax error, and the errors of the others.

@@ -14,7 +14,13 @@ package final class PreparedUnit {
   /// Keeps the text for the locations of errors.
   private let source: SourceText
   private let variables: [String]
-  let words: Set<String>
+  private let words: Set<String>
+  /// The variables that stand for literals; see `CachedPlan`.
+  private let literalVariables: [String]
+  /// False for a script, in which `?` and `$` are only operators.
+  private let takesParameters: Bool
+  /// Set while the `PlanCache` lends the unit for a text.
+  var plan: CachedPlan?
   /// The statements between two `go`.
   private let parts: [[Statement]]
   private var lowered: [Lowered?]
@@ -25,10 +31,12 @@ package final class PreparedUnit {
   private let maySpill: Bool
   /// False if the last run has had only queries without side effects, or has failed before its first statement.
   package private(set) var mayHaveWritten: Bool = false
+  private lazy var short: ShortStatement? = parts.count == 1 && parts[0].count == 1 ? ShortStatement(parts[0][0]) : nil
 
   private struct Lowered {
     let actions: [Action]
-    let onlyReads: Bool
+    /// See `namesOfReading`.
+    let readNames: Set<String>?
     let hasExactForms: Bool
     /// Whether a time-series statement takes the exact forms.
     let takesExactForms: Bool
@@ -42,23 +50,41 @@ package final class PreparedUnit {
   private static let parametersMax = 1 << 16
 
   /// - Throws: `UnitErrors` with all syntax errors; `.range` for too many parameters.
-  package init(_ text: String, name: String, in session: SessionContext, maySpill: Bool = false) throws {
+  package convenience init(_ text: String, name: String, in session: SessionContext, maySpill: Bool = false) throws {
+    try self.init(session.addSource(text, name: name), in: session, takesParameters: true, maySpill: maySpill, for: nil)
+  }
+
+  /// - Parameter plan: the new plan that is to keep the unit.
+  init(
+    _ written: SourceText, in session: SessionContext, takesParameters: Bool, maySpill: Bool, for plan: CachedPlan?
+  ) throws {
     self.maySpill = maySpill
-    var source = session.addSource(text, name: name)
+    self.takesParameters = takesParameters
+    var source: SourceText = written
     func read() throws -> (statements: [Statement], parameters: ScriptParameters, words: Set<String>) {
       do {
-        return try session.runningText { try session.interruptibly { try UnitReader(session).readBound(source) } }
-      } catch { throw ForeignMarker.explaining(error, in: source) }
+        return try session.runningText {
+          try session.interruptibly {
+            var unit = try UnitReader(session).read(source, takesParameters: takesParameters)
+            guard let plan, !unit.words.contains("include") else { return unit }
+            let scope: Scope = Scope(enclosing: nil, isTopLevel: true)
+            for name in unit.parameters.variableNames { scope.addParameter(name, isMutable: true) }
+            unit.statements = plan.admit(unit.statements, scope, in: session)
+            return unit
+          }
+        }
+      } catch { throw takesParameters ? ForeignMarker.explaining(error, in: source) : error }
     }
     var unit = try read()
     parameters = unit.parameters
     variables = unit.parameters.variableNames
     if let plainText = unit.parameters.plainText {
-      source = session.addSource(plainText, name: name)
+      source = session.addSource(plainText, name: written.name)
       unit = try read()
     }
     self.source = source
     words = unit.words
+    literalVariables = plan?.variables ?? []
     parts = unit.statements.split(whereSeparator: { $0.isGo }).map { Array($0) }
     keys = KeyParameters(unit.statements, variables: variables, words: unit.words)
     lowered = parts.map { _ in nil }
@@ -66,6 +92,9 @@ package final class PreparedUnit {
       throw KernelError.range("a script has \(Self.parametersMax) parameters at most")
     }
   }
+
+  /// Whether the unit belongs to the `PlanCache`, and runs only while that lends it.
+  package var isCached: Bool { plan != nil }
 
   /// Whether the last statement sets the session's `matchedRowCount`.
   package var changesRows: Bool {
@@ -75,16 +104,8 @@ package final class PreparedUnit {
     }
   }
 
-  /// Whether the nodes depend on nothing but the meanings of the words: on no file, and on no definition of their own.
-  var isRepeatable: Bool {
-    !words.contains("include") && parts.count == 1
-      && parts[0].allSatisfy { statement in
-        switch statement.kind {
-        case .expression, .assignment, .insert, .update, .delete: statement.span.file == source.file
-        default: false
-        }
-      }
-  }
+  /// Whether a run with scalars for the parameters would be a `ShortStatement` now.
+  package func isShort(in session: SessionContext) -> Bool { short?.holds(in: session) == true }
 
   package var startsWithInsert: Bool {
     if case .insert? = parts.first?.first?.kind { true } else { false }
@@ -94,7 +115,7 @@ package final class PreparedUnit {
   /// - Returns: the text before the first parameter, the parameters as written, and whether the table takes a vector
   ///   for each of them; nil for any other text.
   package func rowInsert(in session: SessionContext) -> (head: String, markers: [String], takesVectors: Bool)? {
-    guard parts.count == 1, parts[0].count == 1, case .insert(let insert) = parts[0][0].kind,
+    guard parts.count == 1, parts[0].count == 1, literalVariables.isEmpty, case .insert(let insert) = parts[0][0].kind,
       insert.targets.count == 1, case .values(let rows) = insert.targets[0].rows, rows.count == 1
     else { return nil }
     var markers: [String] = []
@@ -119,6 +140,7 @@ package final class PreparedUnit {
 
   /// - Throws: `.arguments` unless there is one value for each parameter.
   package func check(count: Int, names: [String]) throws {
+    mayHaveWritten = false
     guard count == parameters.count else {
       throw mismatch("the script has \(parameters.count) `?`, but got \(count) value(s)")
     }
@@ -131,7 +153,7 @@ package final class PreparedUnit {
   }
 
   private func mismatch(_ text: String) -> KernelError {
-    KernelError(.arguments, text, hint: ForeignMarker(in: source)?.hint)
+    KernelError(.arguments, text, hint: ForeignMarker(in: plan?.source ?? source)?.hint)
   }
 
   /// - Parameters:
@@ -139,15 +161,18 @@ package final class PreparedUnit {
   ///   - value: gives the value for an index: first those of each `?`, then those of `parameters.names`. It sets its
   ///     second argument to the `ExactForm`, if there is one. It may be called twice for an index.
   package func run(in session: SessionContext, _ value: (Int, inout Cell) throws -> Cell) throws {
+    let source: SourceText = plan?.source ?? source
     let outerEntry: SourceText? = session.entry
     session.entry = outerEntry ?? source
     defer { session.entry = outerEntry }
     mayHaveWritten = false
     do {
       try session.runningText {
-        while try !attempt(in: session, hasExactForms: hasExactForms, value) { hasExactForms = true }
+        do {
+          while try !attempt(in: session, hasExactForms: hasExactForms, value) { hasExactForms = true }
+        } catch { throw plan?.relocated(error) ?? error }
       }
-    } catch { throw ForeignMarker.explaining(error, in: source) }
+    } catch { throw takesParameters ? ForeignMarker.explaining(error, in: source) : error }
   }
 
   /// - Returns: false, with nothing run, for a value with an exact form that the frame has no room for.
@@ -155,8 +180,10 @@ package final class PreparedUnit {
     in session: SessionContext, hasExactForms: Bool, _ value: (Int, inout Cell) throws -> Cell
   ) throws -> Bool {
     let count = variables.count
-    return try session.withFrame(size: 1 + (hasExactForms ? 3 : 1) * count) { frame -> Bool in
+    let slotCount: Int = (hasExactForms ? 3 : 1) * count
+    return try session.withFrame(size: 1 + slotCount + literalVariables.count) { frame -> Bool in
       let values = frame.locals + 1
+      try plan?.bindLiterals(to: values + slotCount)
       for index in 0..<count {
         var exact = Cell.void
         values[index] = try value(index, &exact)
@@ -177,7 +204,7 @@ package final class PreparedUnit {
             if hasExactForms, part == 0 {
               try Self.bindInstants(values, count, isForSeries: lowered[0]?.takesExactForms == true, in: session)
             }
-            if lowered[part]?.onlyReads != true { mayHaveWritten = true }
+            if lowered[part]?.readNames?.contains(where: session.mayHoldCode) != false { mayHaveWritten = true }
             try session.run(actions, frame)
           }
         } catch {
@@ -236,6 +263,7 @@ package final class PreparedUnit {
       for name in variables { scope.addParameter(ExactForm.variable(of: name), isMutable: true) }
       for name in variables { scope.addParameter(ExactForm.finerVariable(of: name), isMutable: true) }
     }
+    for name in literalVariables { scope.addParameter(name, isMutable: false) }
     // Taken first: a unit that defines functions is lowered again for each run.
     let meanings = NameMeanings(words, scope, session)
     let exactCount: Int = session.exactStatementCount.load(ordering: .relaxed)
@@ -244,7 +272,8 @@ package final class PreparedUnit {
       Lowerer(session: session).queries.allowSpilledResult(of: last.node, isExported: false)
     }
     lowered[part] = Lowered(
-      actions: actions, onlyReads: session.onlyReads(parts[part]), hasExactForms: hasExactForms,
+      actions: actions, readNames: takesParameters ? session.namesOfReading(parts[part]) : nil,
+      hasExactForms: hasExactForms,
       takesExactForms: session.exactStatementCount.load(ordering: .relaxed) != exactCount,
       replacements: replacements, meanings: meanings, database: session.timeSeriesDatabase,
       catalog: session.schemaCatalog)

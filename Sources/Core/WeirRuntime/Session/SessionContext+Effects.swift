@@ -2,25 +2,26 @@ import WeirSyntax
 import WeirTables
 
 extension SessionContext {
-  /// Whether statements certainly change nothing: they are queries that call only built-ins without side effects.
-  func onlyReads(_ statements: [Statement]) -> Bool {
+  /// The names in queries that call only built-ins without side effects; nil for other statements. Such queries change
+  /// nothing, unless one of the names `mayHoldCode`.
+  func namesOfReading(_ statements: [Statement]) -> Set<String>? {
     var words: NameCollector = NameCollector()
     for statement in statements {
       switch statement.kind {
       case .expression(let expression):
         // A function may run its metacode, which may be any statement.
-        if expression.hasPart(where: { if case .metacode = $0.kind { true } else { false } }) { return false }
+        if expression.hasPart(where: { if case .metacode = $0.kind { true } else { false } }) { return nil }
         words.visit(statement)
       case .show, .describe: words.visit(statement)
       case .createStream(let create) where create.isExplained: continue
-      default: return false
+      default: return nil
       }
     }
-    guard !words.hasFunctionBody, !words.hasTemplate, !words.hasQualifiedName else { return false }
-    return !words.names.contains(where: mayHoldCode) && words.calledNames.allSatisfy(hasNoSideEffect)
+    guard !words.hasFunctionBody, !words.hasTemplate, !words.hasQualifiedName else { return nil }
+    return words.calledNames.allSatisfy(hasNoSideEffect) ? words.names : nil
   }
 
-  private func mayHoldCode(_ name: String) -> Bool {
+  func mayHoldCode(_ name: String) -> Bool {
     guard let value = globals.value(name) else { return functions[name] != nil }
     return value.function != nil || value.tuple != nil || value.dictionary?.valueType == .any || value.heapKind == .code
   }

@@ -8,8 +8,11 @@ extension SessionContext {
   /// - Throws: `UnitErrors` with all syntax errors and undefined names of a unit, before any of its statements run; a
   ///   `ScriptError` when a statement fails.
   package func run(_ text: String, name: String, linesBefore: Int = 0, reading: TextReading? = nil) throws {
+    try run(addSource(text, name: name, linesBefore: linesBefore, reading: reading))
+  }
+
+  func run(_ source: SourceText) throws {
     try runningText {
-      let source = addSource(text, name: name, linesBefore: linesBefore, reading: reading)
       let outer = entry
       entry = outer ?? source
       defer { entry = outer }
@@ -108,7 +111,7 @@ extension SessionContext {
     names.isDatabase = { session.isTimeSeriesDatabase($0) }
     names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
     names.isSchema = { Lowerer(session: session).isSchemaOfTables($0) }
-    names.isTable = { session.timeSeries?.hasTable($0.lowercased(), in: session) == true }
+    names.isTable = { session.answer(.isSeriesTable, $0.lowercased()) }
     return names
   }
 
@@ -161,7 +164,10 @@ extension SessionContext {
   }
 
   /// The text that `span` covers.
-  package func text(of span: SourceSpan) -> String { sources[span]?.text(span) ?? "" }
+  package func text(of span: SourceSpan) -> String {
+    let span: SourceSpan = relocated(span)
+    return sources[span]?.text(span) ?? ""
+  }
 }
 
 extension ParserOptions {

@@ -111,6 +111,9 @@ package final class SessionContext: TableReader {
   let lossReceiver: LossReceiver
   /// The outermost running text: a script, an entry at the prompt, or a request.
   var entry: SourceText?
+  let plans: PlanCache = PlanCache()
+  /// The innermost plan of `plans` that is running or being made.
+  var runningPlan: CachedPlan?
   /// Whether the session gives hints about the texts that it runs, as the prompt does.
   package var showsHints: Bool = false
   /// See `tolerateWarnings`.
@@ -196,11 +199,15 @@ package final class SessionContext: TableReader {
 
   /// Removes the variables, the functions and the helper sessions, which may refer back to this session.
   package func forgetDefinitions() {
+    forgetPlans()
     functions = [:]
     globals.forgetAll()
     annotations = [:]
     workers = []
   }
+
+  /// Empties the cache of plans, whose nodes may refer to the objects of the site.
+  package func forgetPlans() { plans.removeAll() }
 
   deinit {
     state.pointee.deallocate()

@@ -27,6 +27,10 @@ final class GivenWarnings: Sendable {
 
   private let state: Mutex<State> = Mutex(State())
   let hasLosses: Atomic<Bool> = Atomic(false)
+  private let settlings: Atomic<Int> = Atomic(0)
+
+  /// Grows with each warning that is given or silenced.
+  var settledCount: Int { settlings.load(ordering: .relaxed) }
 
   func has(_ key: Key) -> Bool {
     state.withLock { $0.settled.contains(key) || $0.expected[key.span]?.contains(key.warning) == true }
@@ -47,6 +51,7 @@ final class GivenWarnings: Sendable {
   /// Whether this is the first call with `key`. Without a location it always is.
   @discardableResult
   func settle(_ key: Key) -> Bool {
+    settlings.wrappingAdd(1, ordering: .relaxed)
     guard key.span != .none else { return true }
     return state.withLock { state in
       if state.settled.count >= Self.countMax { state.settled = [] }

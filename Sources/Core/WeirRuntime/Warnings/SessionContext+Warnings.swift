@@ -140,7 +140,7 @@ extension SessionContext {
   /// - Parameter identity: the part of the text that does not depend on the data.
   private func show(_ text: String, hint: String, names: String, at span: SourceSpan, identity: String) {
     guard notices.isFirst(identity) || span != .none else { return }
-    let location: String = sources.prefix(for: span)
+    let location: String = sources.prefix(for: relocated(span))
     let key: String = location + identity
     let channel: NoticeChannel = NoticeChannel.current ?? notices
     // The entries of a session share their locations, and so do the texts that a loop builds and runs.

@@ -17,7 +17,7 @@ package final class WarningOrigin: Sendable {
   package convenience init(_ call: borrowing Call) { self.init(call.session, at: call.span) }
 
   package init(_ session: SessionContext, at span: SourceSpan) {
-    prefix = session.sources.prefix(for: span)
+    prefix = session.sources.prefix(for: session.relocated(span))
     silenced = Warning.allCases.filter { session.silences($0, at: span) }
     isFatal = session.failsOnWarnings
     fatal = Warning.allCases.filter(session.fails)

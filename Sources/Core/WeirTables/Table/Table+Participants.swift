@@ -70,7 +70,7 @@ extension Table {
   /// Brings the table up to date before a query reads it.
   package func prepare(for reader: any TableReader) throws { try participants.preparation?.prepare(self, for: reader) }
 
-  var isObserved: Bool { participants.isObserved }
+  package var isObserved: Bool { participants.isObserved }
 
   // MARK: The end of a change
 

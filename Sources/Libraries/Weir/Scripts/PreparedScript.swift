@@ -86,7 +86,7 @@ extension Session {
   public func execute(_ script: Script, timeLimit: Swift.Duration? = nil) throws -> Value? {
     try run(timeLimit) {
       var result: Value?
-      try units.withUnit(for: script.text, in: context) { unit in
+      try context.withUnit(for: script.text) { unit in
         result = try PreparedScript(unit: unit, session: self).execute(values: script.values, named: script.named)
       }
       return result

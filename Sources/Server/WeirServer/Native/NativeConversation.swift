@@ -170,7 +170,7 @@ final class NativeConversation {
     case .connect, .login: return .missing
     case .script(let text, let firstLine):
       if let query = try request.dialect?.query(in: text, context) { return try context.evaluate(CodeObject(query)) }
-      try context.run(text, name: "script", linesBefore: firstLine - 1)
+      try context.runRequest(text, name: "script", linesBefore: firstLine - 1)
       return output.takeResult()
     case .function(let name):
       if name == "getSubscriptionTopic" {

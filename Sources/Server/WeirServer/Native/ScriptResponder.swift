@@ -114,7 +114,7 @@ final class ScriptResponder: Sendable {
       session.output.begin(printingTo: nil)
       defer { session.output.end() }
       return try port.jobs.run(script, in: context, priority: 4, parallelism: 2) {
-        try context.run(script, name: "script")
+        try context.runRequest(script, name: "script")
         return try Self.json(session.output.takeResult(), rows, context)
       }
     }

@@ -22,7 +22,7 @@ final class RestRunner: OutputSink {
     session.matchedRowCount = 0
     let statement: String = Self.withoutFinalComma(text)
     if try !SeriesSite.insertLiterals(statement, name: "statement", in: session) {
-      try declared.recording { try session.run(statement, name: "statement", reading: .request) }
+      try declared.recording { try session.runRequest(statement, name: "statement", reading: .request) }
     }
     guard let last else { return .update(session.matchedRowCount) }
     return .rows(try Self.columns(of: last.cell, declared, in: session))
