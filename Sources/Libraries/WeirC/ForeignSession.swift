@@ -15,6 +15,8 @@ final class ForeignTask: ForeignObject, @unchecked Sendable {
   let session: ForeignSession?
   fileprivate var work: Work?
   fileprivate var isCancelled = false
+  /// Whether it was a short statement when it started.
+  fileprivate var isShort: Bool = false
   fileprivate(set) var outcome: Result<ForeignValue?, any Error>?
 
   fileprivate init(_ session: ForeignSession, _ work: @escaping Work) { (self.session, self.work) = (session, work) }
@@ -33,8 +35,9 @@ final class ForeignTask: ForeignObject, @unchecked Sendable {
 }
 
 /// A `weir_session`: a `Session` on a thread of its own, which has the stack of the command and runs tasks in order.
+/// A short statement runs on its caller's thread, because waking the other one would take longer.
 final class ForeignSession: ForeignObject, @unchecked Sendable {
-  // Unchecked: the monitor guards the variables, but `session`, which only the session's thread uses.
+  // Unchecked: the monitor guards the variables, but `session`, which only the thread of `running` uses.
   let lastError = Mutex<ForeignError?>(nil)
   /// See `weir_set_busy_timeout`.
   let busyTimeout: Mutex<BusyTimeout> = Mutex(BusyTimeout(milliseconds: 0))
@@ -61,6 +64,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   private var workspace: ForeignWorkspace?
   private var waiting: [ForeignTask] = []
   private var running: ForeignTask?
+  /// Whether the last task was a short statement. After any other, a statement may wait for the handlers of its rows.
+  private var isSettled: Bool = false
   private var isClosed = false
   private var hasEnded = false
 
@@ -122,21 +127,46 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   }
 
   /// Queues a task. One that comes from a function of the running script is run at once.
-  func start(_ work: @escaping ForeignTask.Work) throws -> ForeignTask {
+  /// - Parameter isShort: asked while the session is idle. A short task may have ended when this returns.
+  @inline(never)
+  func start(isShort: ((Session) -> Bool)? = nil, _ work: @escaping ForeignTask.Work) throws -> ForeignTask {
     try checkProcess()
     let task = ForeignTask(self, work)
     let isNested = ForeignSession.ofThread.value === self
     guard isNested || !isInTask else {
       throw KernelError(.runtime, "a function cannot call its session from a parallel loop of that session")
     }
-    try monitor.withLock {
+    // Inside a callback, the thread has the state of another session's task.
+    let mayRunHere: Bool = isShort != nil && SessionContext.ofTask.value == nil && CallbackGate.current.value == nil
+    let isClaimed: Bool = try monitor.withLock {
       guard !isClosed else { throw ForeignSession.closed }
-      guard !isNested else { return }
+      guard !isNested else { return false }
+      if mayRunHere, running == nil, waiting.isEmpty {
+        running = task
+        return true
+      }
       waiting.append(task)
       monitor.wakeAll()
+      return false
     }
-    if isNested { perform(task) }
+    if isNested {
+      perform(task)
+    } else if isClaimed, let isShort {
+      runIfShort(task, isShort)
+    }
     return task
+  }
+
+  /// Runs a task on the calling thread, or else passes it to the session's thread.
+  /// - Precondition: the calling thread has made it the running task.
+  private func runIfShort(_ task: ForeignTask, _ isShort: (Session) -> Bool) {
+    task.isShort = session.map(isShort) == true
+    if task.isShort, isSettled { return ForeignSession.ofThread.withValue(self) { perform(task, isAwaited: false) } }
+    monitor.withLock {
+      running = nil
+      waiting.insert(task, at: 0)
+      monitor.wakeAll()
+    }
   }
 
   fileprivate func wait(for task: ForeignTask, until deadline: Deadline) -> Bool {
@@ -200,7 +230,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
 
   private func nextTask() -> ForeignTask? {
     monitor.withLock {
-      while waiting.isEmpty, !isClosed {
+      while running != nil || waiting.isEmpty && !isClosed {
         monitor.waitAttentively(until: .never, attention: ForeignSession.attentionNanoseconds)
       }
       running = waiting.isEmpty ? nil : waiting.removeFirst()
@@ -208,7 +238,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     }
   }
 
-  private func perform(_ task: ForeignTask) {
+  /// - Parameter isAwaited: whether another thread may wait for the task.
+  private func perform(_ task: ForeignTask, isAwaited: Bool = true) {
     let outcome = Result<ForeignValue?, any Error> {
       guard let session, let work = task.work.take() else { throw ForeignSession.closed }
       return try session.run {
@@ -226,8 +257,9 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     if let context = session?.context { policy.withLock { $0 = context.restriction } }
     monitor.withLock {
       task.outcome = outcome
+      if case .success = outcome { isSettled = task.isShort } else { isSettled = false }
       if running === task { running = nil }
-      monitor.wakeAll()
+      if isAwaited || isClosed || !waiting.isEmpty { monitor.wakeAll() }
     }
   }
 }

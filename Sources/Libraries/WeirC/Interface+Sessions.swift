@@ -82,9 +82,15 @@ private func start(_ pointer: OpaquePointer?, _ prepare: (ForeignOrigin) throws 
 
 @c @implementation
 package func weir_start(_ session: OpaquePointer?, _ script: UnsafePointer<CChar>?) -> OpaquePointer? {
-  start(session) { origin in
-    let script = try requiredText(script, "script")
-    return { try $0.valueOfLastStatement(script, name: "script").map { ForeignValue($0, from: origin) } }
+  let session: ForeignSession? = ForeignSession.of(session)
+  do {
+    let origin: ForeignOrigin = try required(session, "session").origin
+    let script: String = try requiredText(script, "script")
+    return try session?.start(isShort: { $0.context.isShort(script, maySpill: nil) }) {
+      try $0.valueOfLastStatement(script, name: "script").map { ForeignValue($0, from: origin) }
+    }.retained()
+  } catch {
+    return ForeignTask(failing: error, in: session).retained()
   }
 }
 

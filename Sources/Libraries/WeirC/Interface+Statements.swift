@@ -11,10 +11,10 @@ import WeirTables
 
 /// A `weir_statement`.
 private final class ForeignStatement: ForeignObject, @unchecked Sendable {
-  // Unchecked: only the thread of the session uses `unit`.
+  // Unchecked: only the running task of the session uses `unit`.
   let session: ForeignSession
   private let text: String
-  /// Nil before the first run, whose variables may decide how the text is read.
+  /// Nil before the first run, whose variables may decide how the text is read, and while the session has its plan.
   private var unit: PreparedUnit?
   let maySpill: Bool
   let changedRows = Atomic<Int64>(-1)
@@ -26,20 +26,25 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
     self.session = session
   }
 
-  private func parsed(in session: Session) throws -> PreparedUnit {
-    let unit: PreparedUnit =
-      try self.unit ?? PreparedUnit(text, name: "script", in: session.context, maySpill: maySpill)
-    self.unit = unit
-    return unit
+  private func withUnit(in session: Session, _ body: (PreparedUnit) throws -> Void) throws {
+    if let unit { return try body(unit) }
+    try session.context.withUnit(for: text, maySpill: maySpill) { lent in
+      if !lent.isCached { unit = lent }
+      try body(lent)
+    }
+  }
+
+  func isShort(in session: Session) -> Bool {
+    unit?.isShort(in: session.context) ?? session.context.isShort(text, maySpill: maySpill)
   }
 
   /// The dictionary of `weir_start_describe`.
   func description(in session: Session) throws -> Value {
-    let unit: PreparedUnit = try parsed(in: session)
     let facts: DictionaryObject = try DictionaryObject(keyType: .string, valueType: .any)
-    try facts.set(.string("names"), .vector(try StringVector(unit.parameters.names)))
-    try facts.set(.string("inserts"), .bool(unit.startsWithInsert))
-    if let insert = unit.rowInsert(in: session.context) {
+    try withUnit(in: session) { unit in
+      try facts.set(.string("names"), .vector(try StringVector(unit.parameters.names)))
+      try facts.set(.string("inserts"), .bool(unit.startsWithInsert))
+      guard let insert = unit.rowInsert(in: session.context) else { return }
       try facts.set(.string("head"), .string(insert.head))
       try facts.set(.string("markers"), .vector(try StringVector(insert.markers)))
       try facts.set(.string("takesVectors"), .bool(insert.takesVectors))
@@ -60,12 +65,16 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
     }
     changedRows.store(-1, ordering: .relaxed)
     mayHaveWritten.store(true, ordering: .relaxed)
-    defer { mayHaveWritten.store(unit?.mayHaveWritten ?? false, ordering: .relaxed) }
+    var hasWritten: Bool = false
+    defer { mayHaveWritten.store(hasWritten, ordering: .relaxed) }
     return try session.withVariables(variables) {
-      let unit = try parsed(in: session)
-      let values = positional + unit.parameters.names.compactMap { named[$0] }
-      let result = try session.execute(unit, count: positional.count, names: Array(named.keys)) { values[$0] }
-      if unit.changesRows { changedRows.store(Int64(session.context.matchedRowCount), ordering: .relaxed) }
+      var result: Value?
+      try withUnit(in: session) { unit in
+        defer { hasWritten = unit.mayHaveWritten }
+        let values = positional + unit.parameters.names.compactMap { named[$0] }
+        result = try session.execute(unit, count: positional.count, names: Array(named.keys)) { values[$0] }
+        if unit.changesRows { changedRows.store(Int64(session.context.matchedRowCount), ordering: .relaxed) }
+      }
       return result
     }
   }
@@ -134,7 +143,13 @@ package func weir_start_execute(
     let arguments = try ForeignValue.all(values, count: count).enumerated().map { index, value in
       (name: names == nil ? "?" : try requiredText(names?[index], "names"), value: try value.value(for: origin))
     }
-    return try statement.session.start { session in
+    let hasOnlyScalars: Bool = arguments.allSatisfy { name, value in
+      let kind: HeapKind? = value.cell.heapKind
+      return (name.hasPrefix("?") || name.hasPrefix("$")) && (kind == nil || kind == .string || kind == .wide)
+    }
+    var isShort: ((Session) -> Bool)?
+    if hasOnlyScalars { isShort = { statement.isShort(in: $0) } }
+    return try statement.session.start(isShort: isShort) { session in
       guard let value = try statement.run(arguments, in: session) else { return nil }
       if statement.maySpill, let rows = value.cell.spilledResult { return try ForeignValue(rows) }
       return ForeignValue(value, from: origin)
