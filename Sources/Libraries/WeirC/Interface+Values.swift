@@ -24,6 +24,11 @@ package func weir_value_type(_ value: OpaquePointer?) -> UnsafePointer<CChar>? {
 package func weir_value_count(_ value: OpaquePointer?) -> Int { ForeignValue.of(value)?.count ?? 0 }
 
 @c @implementation
+package func weir_value_has_mixed_column(_ value: OpaquePointer?) -> Bool {
+  ForeignValue.of(value)?.value.content.table?.columns.contains { $0.storage == .any } ?? false
+}
+
+@c @implementation
 package func weir_value_column_count(_ value: OpaquePointer?) -> Int {
   let value = ForeignValue.of(value)?.value
   return value?.content.table?.columns.count ?? value?.content.matrix?.columns ?? 0

@@ -91,7 +91,7 @@ const weir_error *weir_last_error(weir_session *session);
 
 /* Sessions */
 
-/* Gets `length` bytes without a final newline, on a thread of Weir. */
+/* Gets `length` bytes without a final newline, on any thread. */
 typedef void (*weir_output)(void *context, const char *text, size_t length);
 
 /* Zero is the default of each member. */
@@ -105,7 +105,8 @@ typedef struct weir_options {
   void *context;                  /* for `print` and `notify` */
 } weir_options;
 
-/* Opens a session in a new workspace. `options` may be NULL. The session runs scripts on a thread of its own. */
+/* Opens a session in a new workspace. `options` may be NULL. The session runs scripts on a thread of its own.
+ * A short statement on a table of the session may run on the caller's thread, and end before its start returns. */
 int weir_open(const weir_options *options, weir_session **session);
 /* Opens another session in the workspace of `other`: they share databases, shared tables, subscriptions and jobs.
  * It starts with the time zone that `other` has, and has the policy of `other`. */
@@ -279,6 +280,8 @@ const char *weir_value_type(weir_value *value);
 size_t weir_value_count(weir_value *value);
 /* The number of columns of a table or matrix; else 0. */
 size_t weir_value_column_count(weir_value *value);
+/* Whether a table has a column that is a tuple, whose values may differ in type. */
+bool weir_value_has_mixed_column(weir_value *value);
 bool weir_value_is_null(weir_value *value);
 /* A BOOL, an integer, or a time in the unit of its type; INT64_MIN for null and for other values. */
 int64_t weir_value_integer(weir_value *value);

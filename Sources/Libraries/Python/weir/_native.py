@@ -113,6 +113,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "value_type": (c_char_p, _P),
     "value_count": (c_size_t, _P),
     "value_column_count": (c_size_t, _P),
+    "value_has_mixed_column": (c_bool, _P),
     "value_is_null": (c_bool, _P),
     "value_integer": (c_int64, _P),
     "value_double": (c_double, _P),
@@ -213,7 +214,8 @@ class Handle(c_void_p):
     def of(cls, function: Any, *arguments: object) -> Handle:
         """Calls a function whose last parameter gets a value."""
         handle = cls()
-        check(function(*arguments, byref(handle)))
+        if function(*arguments, byref(handle)):
+            raise last_error()
         return handle
 
     @property

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import datetime
 import functools
+import re
 import sys
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -14,6 +15,9 @@ from ._native import Handle, c_string, lib
 from ._values import to_python
 
 Parameters = Sequence[object] | Mapping[str, object]
+
+# Finds every name of a script, and the words in its strings and comments.
+_WORD = re.compile(r"[A-Za-z_\x80-\U0010ffff][\w\x80-\U0010ffff]*", re.ASCII)
 
 
 def _bindable(value: object) -> object:
@@ -34,15 +38,9 @@ def bound(parameters: Parameters) -> list[tuple[str, Any]]:
     """The parameters under the names that `weir_execute` takes."""
     if isinstance(parameters, (str, bytes)):
         raise TypeError(f"the parameters must be a list or a dict, got {type(parameters).__name__}")
-    if isinstance(parameters, Mapping):
+    if not isinstance(parameters, (list, tuple)) and isinstance(parameters, Mapping):
         return [(f"${name}", _bindable(value)) for name, value in parameters.items()]
     return [("?", _bindable(value)) for value in parameters]
-
-
-def tokens(text: str) -> tuple[str, ...]:
-    """The tokens of a script. Those of short ones are kept, because programs repeat them."""
-    encoded = c_string(text, "a script")
-    return _tokens(encoded) if len(encoded) < 4096 else _tokens.__wrapped__(encoded)
 
 
 @functools.lru_cache(256)
@@ -83,7 +81,12 @@ class Query:
     def __init__(self, text: str, parameters: Parameters) -> None:
         self.text = text
         self.values = bound(parameters)
-        self._words = tokens(text)
+        self.encoded: bytes = c_string(text, "a script")
+
+    @functools.cached_property
+    def _words(self) -> tuple[str, ...]:
+        """The tokens. Those of short texts are kept, because programs repeat them."""
+        return _tokens(self.encoded) if len(self.encoded) < 4096 else _tokens.__wrapped__(self.encoded)
 
     def refuse_delete(self, frames: Mapping[str, object]) -> None:
         """Refuses a `delete` from a frame, which would change only its copy."""
@@ -203,7 +206,12 @@ def _is_frame(value: object) -> bool:
     return hasattr(type(value), "__arrow_c_stream__") or _is_instance(value, "polars", "LazyFrame")
 
 
-def caller_variables() -> dict[str, object]:
-    """The variables of the code that has called the caller, which is a function `with_short_traceback`."""
-    frame = sys._getframe(3)
-    return {**frame.f_globals, **frame.f_locals}
+def caller_frames(query: Query) -> dict[str, object]:
+    """The frames with a name from the text, in the code that has called a function `with_short_traceback`."""
+    code = sys._getframe(3)
+    own, outer = code.f_locals, code.f_globals
+    found: dict[str, object] = {}
+    for word in _WORD.findall(query.text):
+        if (word in own or word in outer) and _is_frame(value := own[word] if word in own else outer[word]):
+            found[word] = value
+    return found

@@ -20,7 +20,7 @@ from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal, with_short_traceback
 from ._native import Handle, Statement, Task, c_string, check, lib, pointers
 from ._policy import Policy, restrict
-from ._query import Parameters, Query, _is_frame, caller_variables, duration_columns, midnight_columns
+from ._query import Parameters, Query, _is_frame, caller_frames, duration_columns, midnight_columns
 from ._subscription import Subscription
 from ._values import PART_ROWS, Table, Value, to_python
 from ._workspaces import Workspace, open_session
@@ -31,6 +31,7 @@ _SLICE_MILLISECONDS = 50
 _GRACE_SECONDS = 1.0
 # The script that reads the setting. `getConfig` returns null for one that has its default.
 _CLOSE_WAIT_SECONDS = 'nullFill(double(getConfig("closeWaitSeconds")), 10)'
+_UNNOTICED: contextlib.AbstractContextManager[None] = contextlib.nullcontext()
 
 Path = str | os.PathLike[str]
 
@@ -94,7 +95,8 @@ class Session:
         It may name the caller's pandas, Polars and Arrow frames as tables. A variable or shared table of the session
         hides a frame of its name. Frames and values do not stay. A session with a policy sees no frames of the caller.
         """
-        return to_python(self._sql(Query(query, parameters), caller_variables(), timeout))
+        read: Query = Query(query, parameters)
+        return to_python(self._sql(read, caller_frames(read), timeout))
 
     @with_short_traceback
     def stream(
@@ -103,7 +105,8 @@ class Session:
         """`sql` for a result that is read in batches. Rows that do not fit into memory wait in a temporary file."""
         if not isinstance(batch_size, int) or batch_size < 1:
             raise ValueError(f"batch_size must be a positive integer, got {batch_size!r}")
-        return Batches(self._sql(Query(query, parameters), caller_variables(), timeout, is_large=True), batch_size)
+        read: Query = Query(query, parameters)
+        return Batches(self._sql(read, caller_frames(read), timeout, is_large=True), batch_size)
 
     @with_short_traceback
     def append(self, table: str | Value, rows: object) -> int:
@@ -125,11 +128,15 @@ class Session:
     def _sql(self, query: Query, scope: Mapping[str, object], timeout: float | None, is_large: bool = False) -> Handle:
         _check_timeout(timeout)
         with self._noticing():
-            found = query.frames(scope if self._policy is None else {}).items()
-            frames = {name: query.narrowed(name, frame) for name, frame in found if name not in self}
-            query.refuse_delete(frames)
-            query.refuse_days(self._midnights | {name: midnight_columns(frame) for name, frame in frames.items()})
-            query.match_durations(self._durations | {name: duration_columns(frame) for name, frame in frames.items()})
+            frames: dict[str, Any] = {}
+            if scope and self._policy is None:
+                found = query.frames(scope).items()
+                frames = {name: query.narrowed(name, frame) for name, frame in found if name not in self}
+                query.refuse_delete(frames)
+            if frames or self._midnights:
+                query.refuse_days(self._midnights | {name: midnight_columns(own) for name, own in frames.items()})
+            if frames or self._durations:
+                query.match_durations(self._durations | {name: duration_columns(own) for name, own in frames.items()})
             statement: Statement = self._prepare(query.text, is_large)
             if not frames:
                 self._refuse_lists(statement, query.values)
@@ -138,10 +145,12 @@ class Session:
     def _refuse_lists(self, statement: Statement, values: list[tuple[str, Any]]) -> None:
         """Refuses an insert whose parameters look like rows, as other drivers take them."""
         count: int = len(values)
+        if count < 2 or not isinstance(values[0][1], (list, tuple)):
+            return
         lists: Iterable[bool] = (
             name == "?" and isinstance(value, (list, tuple)) and len(value) == count for name, value in values
         )
-        if count > 1 and all(lists) and self._describe(statement)["inserts"]:
+        if all(lists) and self._describe(statement)["inserts"]:
             advice: str = "for rows use `executemany` of `weir.dbapi`, and for columns `$name` parameters"
             text: str = f"each of the {count} parameters would be a column, not a row; {advice}"
             raise refusal("arguments", text, "lists-as-columns")
@@ -163,7 +172,9 @@ class Session:
 
     def _execute(self, statement: Statement, values: list[tuple[str, Any]], timeout: float | None = None) -> Handle:
         """Runs a statement with values under the names that `weir_execute` takes."""
-        names = (c_char_p * len(values))(*(c_string(name, "a name") for name, _ in values))
+        names = None
+        if [name for name, _ in values].count("?") < len(values):
+            names = (c_char_p * len(values))(*(c_string(name, "a name") for name, _ in values))
         handles = [self._functions.convert(value) for _, value in values]
         arguments = statement, names, pointers(handles), len(handles)
         return self._perform(lambda _: lib.weir_start_execute(*arguments), timeout=timeout)
@@ -218,7 +229,7 @@ class Session:
 
     def _noticing(self) -> contextlib.AbstractContextManager[None]:
         """Surrounds a call that may cause notices."""
-        return _notices.as_warnings(self._handle) if self._uses_warnings else contextlib.nullcontext()
+        return _notices.as_warnings(self._handle) if self._uses_warnings else _UNNOTICED
 
     def _get(self, name: str) -> Handle:
         return self._perform(lib.weir_start_get, c_string(name, "a name"))
@@ -453,6 +464,8 @@ def _wait(task: Task, seconds: float | None, tick: Callable[[], None] | None = N
 
     With `is_limited`, the wait also ends at the time limit of the session's policy.
     """
+    if lib.weir_wait(task, 0):
+        return True
     deadline = float("inf") if seconds is None else time.monotonic() + seconds
     while not lib.weir_wait(task, int(min(_SLICE_MILLISECONDS, max(deadline - time.monotonic(), 0) * 1000 + 1))):
         if time.monotonic() >= deadline or (is_limited and lib.weir_is_overdue(task)):
@@ -593,7 +606,8 @@ def run(script: str, *arguments: object, timeout: float | None = None, replace: 
 @with_short_traceback
 def sql(query: str, parameters: Parameters = (), timeout: float | None = None) -> Table | Any:
     """`Session.sql` in the default session."""
-    return to_python(default_session()._sql(Query(query, parameters), caller_variables(), timeout))
+    read: Query = Query(query, parameters)
+    return to_python(default_session()._sql(read, caller_frames(read), timeout))
 
 
 def _close_all() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import functools
 import importlib
 import itertools
 import operator
@@ -240,11 +241,16 @@ class Table(Value):
             if rows.step != 1:
                 raise ValueError(f"a slice of a weir.Table must have the step 1, got {rows.step}")
             return Table(self._handle.slice(rows.start, len(rows)))
-        for key in (str, str.lower):
-            names = [key(name) for name in self.columns]
-            if isinstance(column, str) and key(column) in names:
-                return Vector(self._handle.column(names.index(key(column))))
+        for key, indices in zip((str, str.lower), self._column_indices, strict=True):
+            if isinstance(column, str) and key(column) in indices:
+                return Vector(self._handle.column(indices[key(column)]))
         raise KeyError(column)
+
+    @functools.cached_property
+    def _column_indices(self) -> tuple[dict[str, int], dict[str, int]]:
+        """The index of the first column by its name, and by its name in lower case."""
+        columns: list[tuple[int, str]] = list(enumerate(self.columns))[::-1]
+        return {name: index for index, name in columns}, {name.lower(): index for index, name in columns}
 
     # Type checkers would take any attribute for a valid one.
     if not TYPE_CHECKING:
@@ -269,7 +275,7 @@ class Table(Value):
 
     def _rows(self) -> list[tuple[Any, ...]]:
         # Arrow has no type for mixed values. A failure is repeated column by column, for the name in its message.
-        if "ANY" not in self.types:
+        if not lib.weir_value_has_mixed_column(self._handle) or "ANY" not in self.types:
             with contextlib.suppress(Error):
                 return _arrow.ExportedArray.of(self._handle).to_list()
         columns = []

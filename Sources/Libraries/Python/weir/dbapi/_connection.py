@@ -37,8 +37,6 @@ class Connection:
         self.session = session
         # The session's `_task_count` up to which nothing has been written since the last commit.
         self._clean_count = session._task_count
-        # The last statement if it only reads, and the `_task_count` after it. Any other task may change its parsing.
-        self._last_query: tuple[str, int, Statement] | None = None
 
     def cursor(self) -> Cursor:
         self._check_open()
@@ -72,7 +70,6 @@ class Connection:
             raise _errors.NotSupportedError(text, "unsupported")
 
     def close(self) -> None:
-        self._last_query = None
         with _errors.translated():
             self.session.close()
 
@@ -87,13 +84,10 @@ class Connection:
             raise _errors.InterfaceError("the connection is closed")
 
     def _run(self, text: str, parameters: Parameters) -> tuple[Statement, Handle]:
-        """Runs a statement, and notes whether it may have written. A repeated query is not parsed again."""
-        session, last = self.session, self._last_query
+        """Runs a statement, and notes whether it may have written."""
+        session = self.session
         earlier_count = session._task_count
-        if last and last[:2] == (text, earlier_count):
-            statement = last[2]
-        else:
-            statement = session._prepare(text, is_large=True)
+        statement = session._prepare(text, is_large=True)
         values: list[tuple[str, Any]] = bound(used(parameters, session, statement))
         if values and all(isinstance(value, tuple) for _, value in values) and session._describe(statement)["inserts"]:
             raise _errors.ProgrammingError("the parameters are a list of rows; use `executemany`", "arguments")
@@ -104,7 +98,6 @@ class Connection:
             only_reads: bool = not lib.weir_may_have_written(statement)
             if only_reads and earlier_count == self._clean_count:
                 self._clean_count = min(earlier_count + 1, session._task_count)
-        self._last_query = (text, earlier_count + 1, statement) if only_reads else None
         return statement, value
 
 
