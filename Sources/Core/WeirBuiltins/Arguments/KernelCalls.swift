@@ -27,15 +27,28 @@ func mappingTextsInPieces(_ call: borrowing Call, _ kernel: (Vector) throws -> V
   try mappingTexts(call) { try inPieces($0, call, kernel) }
 }
 
-/// The same for one INT per text. A single text, as a loop has it, is looked at where it stands.
+extension Call {
+  /// The first argument if it is one STRING. A kernel then reads its bytes where they are, without a vector.
+  var singleText: StringObject? {
+    guard self[0].heapKind == .string, self[0].elementType == .string, Shortcut.typedLoops.isOn else { return nil }
+    return self[0].unsafeObject(as: StringObject.self)
+  }
+}
+
+/// Maps each text to an INT.
 func mappingTexts(_ call: borrowing Call, toInts body: (TextBytes) throws -> Int) throws -> Cell {
-  guard var text = call[0].stringValue else { return try mappingTextsInPieces(call) { try TextRows.ints($0, body) } }
-  return .int(Int32(truncatingIfNeeded: try text.withUTF8 { try ForeignBytes.withBytes(of: $0, body) }))
+  guard call[0].heapKind == .string else { return try mappingTextsInPieces(call) { try TextRows.ints($0, body) } }
+  var result: Int = 0
+  try call[0].unsafeObject(as: StringObject.self).withBytes { result = try body($0) }
+  return .int(Int32(truncatingIfNeeded: result))
 }
 
 /// Maps each text to a BOOL.
 func mappingTexts(_ call: borrowing Call, toBools body: (TextBytes) throws -> Bool) throws -> Cell {
-  try mappingTextsInPieces(call) { try TextRows.bools($0, body) }
+  guard let text = call.singleText else { return try mappingTextsInPieces(call) { try TextRows.bools($0, body) } }
+  var result: Bool = false
+  try text.withBytes { result = try body($0) }
+  return .bool(result)
 }
 
 /// Maps each text to a string, with the parameters of `TextRows.strings`.
@@ -44,7 +57,14 @@ func editingTexts(
   _ call: borrowing Call, keepsType: Bool = false, direct: (StringVector) throws -> Vector? = { _ in nil },
   _ body: (TextBytes, inout [UInt8]) throws -> Void
 ) throws -> Cell {
-  try mappingTextsInPieces(call) { texts in
+  if let text = call.singleText {
+    var result: [UInt8] = []
+    result.reserveCapacity(24)
+    try naming(call.name) { try text.withBytes { try body($0, &result) } }
+    // A vector refuses a longer one.
+    if result.count <= StringReference.lengthMax { return .string(ForeignBytes.text(result)) }
+  }
+  return try mappingTextsInPieces(call) { texts in
     if let strings = texts as? StringVector, let result = try direct(strings) { return result }
     return try TextRows.strings(texts, keepsType: keepsType, body)
   }

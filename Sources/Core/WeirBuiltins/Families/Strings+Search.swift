@@ -34,6 +34,7 @@ extension StandardCatalog {
 
   static func matches(_ call: borrowing Call, ignoresCase: Bool) throws -> Cell {
     let pattern = WildcardPattern(try call.string(1), ignoresCase: ignoresCase)
+    guard call.singleText == nil else { return try mappingTexts(call, toBools: { try pattern.matches($0) }) }
     return try mappingTextsInPieces(call) { try TextRows.matches($0, pattern) }
   }
 
@@ -45,12 +46,10 @@ extension StandardCatalog {
       try RegexArguments.ints(call) { try $0.matchCount(in: $1, from: $2) }
     },
     Builtin("regexReplace(str, pattern, replacement, [offset=0])", rowwiseFrom: 1) { call in
-      try RegexArguments.with(call, offsetAt: 3) { _, offset in
+      try RegexArguments.with(call, offsetAt: 3) { matcher, offset in
         let replacement = Array(try call.string(2).utf8)
-        return try RegexArguments.mapping(call) { texts, matcher in
-          try TextRows.strings(texts) {
-            try RegexArguments.replace(matcher, $0, from: offset, by: replacement, to: &$1)
-          }
+        return try RegexArguments.strings(call, matcher) {
+          try RegexArguments.replace($0, $1, from: offset, by: replacement, to: &$2)
         }
       }
     },
@@ -77,6 +76,16 @@ private enum RegexArguments {
     return try mappingTextsInPieces(call) { texts in try RegexMatcher.with(pattern) { try kernel(texts, $0) } }
   }
 
+  /// One string for each text.
+  /// - Parameter matcher: that of the calling thread.
+  @inline(never)
+  static func strings(
+    _ call: borrowing Call, _ matcher: RegexMatcher, _ body: (RegexMatcher, TextBytes, inout [UInt8]) throws -> Void
+  ) throws -> Cell {
+    guard call.singleText == nil else { return try editingTexts(call) { try body(matcher, $0, &$1) } }
+    return try mapping(call) { texts, matcher in try TextRows.strings(texts) { try body(matcher, $0, &$1) } }
+  }
+
   /// One INT for each text, of a call whose third argument is an offset.
   static func ints(
     _ call: borrowing Call, _ body: (RegexMatcher, TextBytes, _ offset: Int) throws -> Int
@@ -89,15 +98,13 @@ private enum RegexArguments {
 
   static func findStrings(_ call: borrowing Call, _ matcher: RegexMatcher, from offset: Int) throws -> Cell {
     if try call.bool(2, default: true) {
-      return try mapping(call) { texts, matcher in
-        try TextRows.strings(texts) { text, result in
-          var found = 0..<0
-          try matcher.forEachMatch(in: text, from: offset) { match in
-            found = match
-            return match.isEmpty
-          }
-          result += text.bytes(found)
+      return try strings(call, matcher) { matcher, text, result in
+        var found = 0..<0
+        try matcher.forEachMatch(in: text, from: offset) { match in
+          found = match
+          return match.isEmpty
         }
+        result += text.bytes(found)
       }
     }
     let result = AnyVector(capacity: 1)

@@ -26,7 +26,11 @@ extension StandardCatalog {
       try StringArguments.parts(call, TextEdit.slice)
     }.usingScalars(.parameters),
     Builtin("substru(X, offset, [length])", rowwiseFrom: 1) { call in
-      try StringArguments.parts(call, TextEdit.characterSlice)
+      guard let text = call.singleText, call[1].vector == nil, !call.has(2) || call[2].vector == nil else {
+        return try StringArguments.parts(call, TextEdit.characterSlice)
+      }
+      let start: Int = try StringArguments.count(call, 1)
+      return .string(text.characters(from: start, count: try StringArguments.count(call, 2, default: .max)))
     }.usingScalars(.parameters),
     Builtin("left(X, n)", rowwiseFrom: 1) { call in
       guard call[1].vector == nil else {
@@ -246,6 +250,11 @@ enum StringArguments {
   static func charAt(_ call: borrowing Call) throws -> Cell {
     guard let places = call[1].vector else {
       let place = try call[1].isScalar && call[1].isNull ? -1 : call.int(1)
+      if let text = call.singleText {
+        var result: Cell = .void
+        text.withBytes { result = char($0, place) }
+        return result
+      }
       return try mappingTextsInPieces(call) { texts in
         try TextRows.integers(texts, .char) { $0.indices.contains(place) ? Int64(Int8(bitPattern: $0[place])) : nil }
       }

@@ -1,3 +1,5 @@
+import Synchronization
+
 /// An object that a cell refers to. Each `HeapKind` has its class, so that common objects are reached without a dynamic
 /// cast.
 package protocol HeapObject: AnyObject {
@@ -14,6 +16,8 @@ extension HeapObject {
 /// A string. Shared by its cells; modified only while a single cell holds it (`Cell.appendText`).
 package final class StringObject: HeapObject, @unchecked Sendable {
   package fileprivate(set) var value: String
+  /// What earlier look-ups have learned about a long `value`; see `TextSurvey`. Zero for nothing.
+  let survey: Atomic<UInt64> = Atomic(0)
 
   package init(_ value: String) { self.value = value }
 
@@ -51,7 +55,7 @@ extension Cell {
     let text = target.pointee.unsafeObject(as: StringObject.self)
     try text.checkRoom(
       for: (0..<count).reduce(0) { $0 + cells[$1].unsafeObject(as: StringObject.self).value.utf8.count })
-    for index in 0..<count { text.value.append(cells[index].unsafeObject(as: StringObject.self).value) }
+    for index in 0..<count { text.append(cells[index].unsafeObject(as: StringObject.self).value) }
     return true
   }
 
@@ -61,7 +65,7 @@ extension Cell {
     let end = other.withObject(as: StringObject.self) { $0.value }
     try target.pointee.raw.withObject(as: StringObject.self) { text in
       try text.checkRoom(for: end.utf8.count)
-      text.value.append(end)
+      text.append(end)
     }
     return true
   }
@@ -80,7 +84,10 @@ extension Cell {
     }
     guard let element else { return false }
     if holdsOwnText(target) {
-      target.pointee.raw.withObject(as: StringObject.self) { $0.value = element }
+      target.pointee.raw.withObject(as: StringObject.self) { text in
+        text.value = element
+        text.survey.store(0, ordering: .relaxed)
+      }
     } else {
       target.pointee = .string(element)
     }
@@ -102,6 +109,13 @@ extension Cell {
 }
 
 extension StringObject {
+  @inline(__always)
+  fileprivate func append(_ end: String) {
+    value.append(end)
+    guard survey.load(ordering: .relaxed) != 0, end.utf8.contains(where: { $0 >= 0x80 }) else { return }
+    survey.store(0, ordering: .relaxed)
+  }
+
   /// - Throws: `.memory` when there is none for as many more bytes.
   @inline(__always)
   fileprivate func checkRoom(for more: Int) throws {

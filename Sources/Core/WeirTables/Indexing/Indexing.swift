@@ -147,10 +147,11 @@ package enum Indexing {
   /// The character of a text at an integer, or its part between the integers of a pair. Another scalar has its value at
   /// each position.
   private static func readScalar(_ value: borrowing Cell, _ index: borrowing Cell) throws -> Cell {
-    if let text = value.stringValue {
+    if value.heapKind == .string {
+      let text: StringObject = value.unsafeObject(as: StringObject.self)
       if let pair = index.pair { return .string(part(of: text, from: pair)) }
       if index.isScalar, index.elementType.category == .integral {
-        return .string(character(of: text, at: index.rawInteger))
+        return .string(index.rawInteger < 0 ? "" : text.characters(from: Int(index.rawInteger), count: 1))
       }
     }
     if index.elementType.category == .integral, !FormerKernels.areInUse {
@@ -162,22 +163,12 @@ package enum Indexing {
     return try readVector(try Vector.repeating(value, count: 1), index)
   }
 
-  /// Empty outside of the text.
-  private static func character(of text: String, at position: Int64) -> String {
-    guard position >= 0 else { return "" }
-    return text.unicodeScalars.dropFirst(Int(position)).first.map { String($0) } ?? ""
-  }
-
   /// In characters; an end left out is that of the text.
-  private static func part(of text: String, from pair: PairObject) -> String {
-    let characters = Array(text.unicodeScalars)
+  private static func part(of text: StringObject, from pair: PairObject) -> String {
     let first = pair.elements.cell(at: 0)
     let last = pair.elements.cell(at: 1)
-    let start = first.isNull ? 0 : min(max(Int(first.rawInteger), 0), characters.count)
-    let end = last.isNull ? characters.count : min(max(Int(last.rawInteger), start), characters.count)
-    var result = String.UnicodeScalarView()
-    result.append(contentsOf: characters[start..<end])
-    return String(result)
+    let start = first.isNull ? 0 : max(Int(first.rawInteger), 0)
+    return text.characters(from: start, count: last.isNull ? .max : max(Int(last.rawInteger), start) - start)
   }
 
   private static func readDictionary(_ dictionary: DictionaryObject, _ index: borrowing Cell) throws -> Cell {
