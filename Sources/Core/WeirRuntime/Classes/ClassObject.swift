@@ -25,6 +25,9 @@ package final class ClassObject: Function, @unchecked Sendable {
   package let attributes: [Attribute]
   /// By name, the inherited ones included. The instance is their first parameter.
   package private(set) var methods: [String: ScriptFunction]
+  /// Stands for the class in the nodes of its methods, where the class itself would make a cycle of references.
+  final class Identity: Sendable {}
+  let identity: Identity = Identity()
   private(set) var constructor: ScriptFunction?
 
   init(

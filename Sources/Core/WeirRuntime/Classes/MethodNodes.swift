@@ -57,6 +57,8 @@ final class MethodCallNode: Node {
   var argumentNames: ArgumentNames?
   /// The method of the last call, with its bound call.
   private var lastCall: MethodInvocation?
+  /// The class in which that method was found.
+  private var lastClass: ClassObject.Identity?
 
   init(_ target: Node, _ name: String, _ arguments: [ArgumentNode], function: Node?, hint: String?, span: SourceSpan) {
     self.target = target
@@ -94,10 +96,15 @@ final class MethodCallNode: Node {
 
   private func callMethod(_ value: borrowing Cell, _ frame: Frame) throws -> Cell {
     let instance = value.unsafeObject(as: InstanceObject.self)
+    if instance.classObject.identity === lastClass, instance.proxy == nil, let lastCall {
+      return try lastCall.call(value, frame)
+    }
     guard let method = instance.method(name) else { return try callMember(instance, value, frame) }
-    if let lastCall, lastCall.method === method { return try lastCall.call(value, frame) }
-    let invocation = try MethodInvocation(method, arguments, frame.session, span: span)
+    let invocation: MethodInvocation =
+      try lastCall.flatMap { $0.method === method ? $0 : nil }
+      ?? MethodInvocation(method, arguments, frame.session, span: span)
     lastCall = invocation
+    lastClass = instance.classObject.identity
     return try invocation.call(value, frame)
   }
 
