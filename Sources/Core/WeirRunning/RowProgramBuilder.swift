@@ -20,11 +20,13 @@ package final class RowProgramBuilder {
   let purpose: Purpose
   var session: SessionContext { home.session }
   private let columnCount: Int
-  private let qualifiers: TableQualifiers
   /// The names of the slots. Those behind the columns cannot be written in a script.
-  private var names: [String]
+  private var slotNames: QueryColumns
+  private var names: [String] { slotNames.names }
   /// The values of the slots for an empty batch: they tell the types.
   private var samples: [EmbeddedValue]
+  /// The first of `samples`, as the columns of a frame. `evaluate` adds the others.
+  private let sampleCells: AnyVector = AnyVector(capacity: 0)
   private var isStateful: [Bool]
   /// Slots whose types only real rows can tell. Their samples have assumed types.
   private var unknownSlots: Set<Int> = []
@@ -56,9 +58,8 @@ package final class RowProgramBuilder {
     home = try ProgramSession(author: author)
     self.purpose = purpose
     columnCount = source.names.count
-    names = source.names
+    slotNames = QueryColumns(names: source.names, qualifiers: source.qualifiers)
     sources = source.names.map { [$0] }
-    qualifiers = source.qualifiers
     samples = try source.columns.map {
       EmbeddedValue(.vector(try $0.type == .void ? Vector.empty(.double) : $0.slice(0, 0)))
     }
@@ -234,7 +235,7 @@ package final class RowProgramBuilder {
     if let slots = known[key] { return slots }
     let (operation, values, isStateful, used) = try make()
     let slots = names.count..<names.count + values.count
-    names += slots.map { "\u{1}\($0)" }
+    slotNames = slotNames.adding(slots.map { "\u{1}\($0)" })
     samples += values
     sources += values.map { _ in used }
     self.isStateful += values.map { _ in isStateful }
@@ -276,12 +277,13 @@ package final class RowProgramBuilder {
   }
 
   func binder() -> QueryBinder {
-    QueryBinder(
-      session: session, scope: Scope(enclosing: nil, isTopLevel: true),
-      columns: QueryColumns(names: names, qualifiers: qualifiers))
+    QueryBinder(session: session, scope: Scope(enclosing: nil, isTopLevel: true), columns: slotNames)
   }
 
-  func evaluate(_ node: Node) throws -> Cell { try evaluate(node, over: samples) }
+  func evaluate(_ node: Node) throws -> Cell {
+    for sample in samples[sampleCells.count...] { sampleCells.push(sample.cell.copy()) }
+    return try session.withFrame { try $0.evaluate(node, over: sampleCells.raw.assumingMemoryBound(to: Cell.self)) }
+  }
 
   private func evaluate(_ node: Node, over values: [EmbeddedValue]) throws -> Cell {
     let slots = ArgumentList(capacity: values.count)

@@ -9,14 +9,43 @@ extension JSONTape {
   }
 
   /// Returns the member with a name for each object.
-  package func members(named name: String, of objects: [Int], isExact: Bool) -> [Int] {
-    Array(name.utf8).withUnsafeBufferPointer { name in
+  /// - Precondition: every call on a tape has the same objects.
+  package func members(named wanted: String, of objects: [Int], isExact: Bool) -> [Int] {
+    Array(wanted.utf8).withUnsafeBufferPointer { name in
       let isASCII: Bool = name.isASCII
+      // A scan for each column would take the square of their number.
+      if let first = objects.first, Shortcut.largeKernels.pays(memberCount(of: first), from: 256) {
+        var found: [Int] = Array(repeating: -1, count: objects.count)
+        for (row, token) in index(of: objects)[wanted.lowercased()] ?? []
+        where hasName(token, name, isASCII: isASCII, isExact: isExact) { found[row] = token }
+        return found
+      }
       return [Int](unsafeUninitializedCapacity: objects.count) { found, count in
         for row in objects.indices { found[row] = member(name, isASCII: isASCII, of: objects[row], isExact: isExact) }
         count = objects.count
       }
     }
+  }
+
+  /// The number of members; `.max` once the objects have their index.
+  private func memberCount(of object: Int) -> Int {
+    guard membersByName == nil else { return .max }
+    var count: Int = 0
+    if object >= 0 { forEachChild(of: object) { _ in count += 1 } }
+    return count
+  }
+
+  @inline(never)
+  private func index(of objects: [Int]) -> [String: [(row: Int, token: Int)]] {
+    if let membersByName { return membersByName }
+    var index: [String: [(row: Int, token: Int)]] = [:]
+    for (row, object) in objects.enumerated() where object >= 0 && tokens[object].kind == .object {
+      forEachChild(of: object) {
+        index[String(decoding: tokens[$0].name, as: UTF8.self).lowercased(), default: []].append((row, $0))
+      }
+    }
+    membersByName = index
+    return index
   }
 
   /// Converts values that are null or have the usual notation of `type`.

@@ -31,6 +31,8 @@ package final class JSONTape: JSONBuilder {
 
   /// The result of `distinctNames`.
   private var names: [String]?
+  /// By name in small letters, the members of wide objects with the index of their object. Nil until it is needed.
+  var membersByName: [String: [(row: Int, token: Int)]]?
 
   package init(_ source: StringVector) { self.source = source }
 
@@ -130,11 +132,14 @@ package final class JSONTape: JSONBuilder {
   func member(_ name: TextBytes, isASCII: Bool, of object: Int, isExact: Bool) -> Int {
     guard object >= 0, tokens[object].kind == .object else { return -1 }
     var found: Int = -1
-    forEachChild(of: object) { child in
-      let own: TextBytes = tokens[child].name
-      if isASCII ? Self.equalASCII(own, name, isExact) : Self.equalUnicode(own, name, isExact) { found = child }
-    }
+    forEachChild(of: object) { if hasName($0, name, isASCII: isASCII, isExact: isExact) { found = $0 } }
     return found
+  }
+
+  @inline(__always)
+  func hasName(_ member: Int, _ name: TextBytes, isASCII: Bool, isExact: Bool) -> Bool {
+    let own: TextBytes = tokens[member].name
+    return isASCII ? Self.equalASCII(own, name, isExact) : Self.equalUnicode(own, name, isExact)
   }
 
   @inline(__always)

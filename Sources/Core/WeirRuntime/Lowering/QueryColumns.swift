@@ -3,7 +3,7 @@ import WeirTables
 /// The columns that a query's expressions can name.
 package final class QueryColumns {
   /// Column names in the order of their index; lookup is exact, then without regard to case.
-  package let names: [String]
+  package var names: [String] { finder.names }
   package let qualifiers: TableQualifiers
   /// The columns that are known to hold texts.
   package let texts: [Int]
@@ -18,7 +18,8 @@ package final class QueryColumns {
   /// The columns that some expression has named since they were last asked for.
   package var used: Set<Int> = []
   /// The subqueries that were lowered since then, and the columns that they may read.
-  package var subqueries: [Subquery] = []
+  package var subqueries: [Subquery] = [] { didSet { if !subqueries.isEmpty { isSeenBySubquery = true } } }
+  private var isSeenBySubquery: Bool = false
   package var usedBySubqueries: Set<Int> = []
   /// The answers of subqueries in the present run; nil for expressions that belong to no query.
   package var subqueryResults: SubqueryResults?
@@ -36,7 +37,6 @@ package final class QueryColumns {
     names: [String], qualifiers: TableQualifiers = TableQualifiers(), renamedTables: [String: [String]] = [:],
     texts: [Int] = [], lists: [Int] = [], folderKeys: [Int] = [], keyLabels: [Int: ColumnLabel] = [:]
   ) {
-    self.names = names
     finder = ColumnFinder(names)
     self.renamedTables = renamedTables
     self.texts = texts
@@ -55,6 +55,15 @@ package final class QueryColumns {
     joined.subqueryResults = subqueryResults
     joined.joinsOuter = true
     return joined
+  }
+
+  /// These columns followed by more, which no earlier expression can name. It is the same object, unless a subquery
+  /// depends on the number of its columns.
+  /// - Precondition: only the names and qualifiers of the columns are known.
+  package func adding(_ more: [String]) -> QueryColumns {
+    let wider: QueryColumns = isSeenBySubquery ? QueryColumns(names: names, qualifiers: qualifiers) : self
+    for name in more { wider.finder.append(name) }
+    return wider
   }
 
   package func index(of name: String) -> Int? { finder.index(of: name) }

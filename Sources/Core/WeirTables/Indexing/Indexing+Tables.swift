@@ -139,6 +139,7 @@ extension Indexing {
 
   static func writeMember(_ table: Table, _ name: String, _ value: borrowing Cell) throws {
     let value = value.copy()
+    if try table.addColumnInPlace(name, { try setColumn(&$0, name, value, at: nil) }) { return }
     try table.update(assignment(to: [name], table)) { snapshot in
       try Table.requireNoKey([name], in: snapshot)
       try setColumn(&snapshot, name, value)
@@ -152,13 +153,20 @@ extension Indexing {
   }
 
   private static func setColumn(_ table: inout TableSnapshot, _ name: String, _ value: borrowing Cell) throws {
+    try setColumn(&table, name, value, at: table.columnIndex(name))
+  }
+
+  /// - Parameter index: nil for a new column.
+  private static func setColumn(
+    _ table: inout TableSnapshot, _ name: String, _ value: borrowing Cell, at index: Int?
+  ) throws {
     guard value.isScalar || value.heapKind == .vector else {
       throw KernelError.type("a \(value.form) cannot be a column")
     }
     let given = try value.vector?.sharingHeader() ?? Vector.repeating(value, count: table.rowCount)
     if table.columns.isEmpty { table.rowCount = given.count }
     guard given.count == table.rowCount else {
-      guard table.columnIndex(name) == nil else {
+      guard index == nil else {
         throw KernelError.shape(
           "column `\(name)` gets \(given.count) values where the table has \(table.rowCount) rows")
       }
@@ -166,7 +174,7 @@ extension Indexing {
         "The column \(name) does not exist. To add a new column, the size of the new column must equal to the size of the table. RefId: S05014"
       ).hinting("got \(given.count) values for \(table.rowCount) rows")
     }
-    if let index = table.columnIndex(name) {
+    if let index {
       let old = table.columns[index]
       try Loss.check(given, replacing: old, named: table.names[index])
       table.columns[index] = try Table.converting(given, to: old, named: table.names[index]) {

@@ -2,12 +2,21 @@
 ///
 /// The first look-ups scan the names. Later ones use hash tables, so that naming all of n columns takes O(n).
 package struct ColumnFinder {
-  private let names: [String]
+  package private(set) var names: [String]
   private var scansLeft = 16
   private var exact: [String: Int] = [:]
   private var lowercased: [String: Int]?
 
   package init(_ names: [String]) { self.names = names }
+
+  /// Adds a column after the others.
+  package mutating func append(_ name: String) {
+    if !exact.isEmpty, exact[name] == nil { exact[name] = names.count }
+    if lowercased != nil, case let small = name.lowercased(), lowercased?[small] == nil {
+      lowercased?[small] = names.count
+    }
+    names.append(name)
+  }
 
   package mutating func index(of name: String) -> Int? {
     guard scansLeft == 0 else {

@@ -60,6 +60,9 @@ package final class Table: HeapObject, Sendable {
   private let feeding = Atomic(false)
   /// A hash of the names that last passed `accepts`; 0 after a change of the table's names.
   private let acceptedNames = Atomic<UInt64>(0)
+  /// The names of the columns in small letters, from the first `addColumnInPlace` until another change of the names.
+  /// Accessed by the thread that holds the lock.
+  nonisolated(unsafe) var lowercasedNames: Set<String>?
   /// The shared names, or the source of a feed, whose rights apply to the table.
   let securedNames = Mutex<[SecuredObject]>([])
 
@@ -383,11 +386,35 @@ package final class Table: HeapObject, Sendable {
     next.checkInvariants()
     let version = next.version?.next()
     write { present in
-      if next.names != present.names { acceptedNames.store(0, ordering: .relaxed) }
+      if next.names != present.names { forgetNames() }
       present = next
       present.version = version
     }
     note(change)
+  }
+
+  private func forgetNames() {
+    acceptedNames.store(0, ordering: .relaxed)
+    lowercasedNames = nil
+  }
+
+  /// Adds a column to a wide table without a new snapshot, which would copy the lists of all columns.
+  /// - Parameter add: appends the column, or changes nothing and throws.
+  /// - Returns: false, with nothing done, if the table has such a column, is narrow, or has a key or participants.
+  func addColumnInPlace(_ name: String, _ add: (inout TableSnapshot) throws -> Void) throws -> Bool {
+    guard isPlain, TableTransaction.ofThisTask == nil,
+      readInPlace({ !$0.hasRareTraits && Shortcut.largeKernels.pays($0.names.count, from: 64) }) == true
+    else { return false }
+    return try holdForChange {
+      if lowercasedNames == nil { lowercasedNames = Set(columnNames.map { $0.lowercased() }) }
+      let small: String = name.lowercased()
+      guard lowercasedNames?.contains(small) == false, !participants.watchChanges else { return false }
+      try TableRules.check(.addColumnByUpdate, self)
+      try write(add)
+      acceptedNames.store(0, ordering: .relaxed)
+      lowercasedNames?.insert(small)
+      return true
+    }
   }
 
   /// Keeps a change for the observers until the lock is free.
@@ -587,7 +614,7 @@ package final class Table: HeapObject, Sendable {
   func unwind(to earlier: TableSnapshot, newsCount: Int) {
     news.removeSubrange(newsCount...)
     write { present in
-      acceptedNames.store(0, ordering: .relaxed)
+      forgetNames()
       present = earlier
       present.index = nil
       gaps = []

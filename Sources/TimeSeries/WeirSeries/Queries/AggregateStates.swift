@@ -20,10 +20,14 @@ final class AggregateStates {
     for case (.tag(let input), _) in query.values { shown.insert(input) }
     shownInputs = shown.sorted()
     states = [.row(.first, inputs: shownInputs)]
+    var indices: [State: Int] = [states[0]: 0]
     for aggregate in query.program.aggregates {
       let needed = states(of: aggregate)
-      for state in needed where !states.contains(state) { states.append(state) }
-      statesOfAggregates.append(needed.compactMap(states.firstIndex(of:)))
+      for state in needed where indices[state] == nil {
+        indices[state] = states.count
+        states.append(state)
+      }
+      statesOfAggregates.append(needed.compactMap { indices[$0] })
     }
     // These states come last.
     states += query.constants.map(\.input).flatMap { input -> [State] in

@@ -60,6 +60,9 @@ final class WindowScope: ExpressionScope {
   private(set) var calls: [WindowedQuery.Call] = []
   /// What the columns of the batch are.
   private(set) var values: [(value: WindowValue, type: DataType)] = []
+  private var valueIndices: [WindowValue: Int] = [:]
+  /// By input, the indices of its aggregates.
+  private var aggregateIndices: [Int: [Int]] = [:]
   /// Items that `having` can name.
   var aliases: [String: Expression] = [:]
   /// The expressions of `state_window`.
@@ -226,8 +229,11 @@ final class WindowScope: ExpressionScope {
     guard name != "elapsed" || type.form == .time else {
       throw KernelError.type("`elapsed` takes the column of timestamps, got \(type.name)")
     }
-    let index = aggregates.firstIndex { $0.function == function && $0.input == input } ?? aggregates.count
-    if index == aggregates.count { aggregates.append(PartitionProgram.Aggregate(function: function, input: input)) }
+    let index = aggregateIndices[input]?.first { aggregates[$0].function == function } ?? aggregates.count
+    if index == aggregates.count {
+      aggregates.append(PartitionProgram.Aggregate(function: function, input: input))
+      aggregateIndices[input, default: []].append(index)
+    }
     let resultType = rows.replying(function.resultType(of: type), as: ReplyType(ofCall: name, [type]))
     let result = value(.aggregate(index), resultType)
     guard name == "hyperloglog", !rows.legacy.hasNullCardinality else { return (index, result) }
@@ -291,7 +297,8 @@ final class WindowScope: ExpressionScope {
     case .start, .end, .duration, .partition: break
     }
     bareColumns?.values.append(value)
-    if let known = values.firstIndex(where: { $0.value == value }) { return .column(known, type) }
+    if let known = valueIndices[value] { return .column(known, type) }
+    valueIndices[value] = values.count
     values.append((value, type))
     return .column(values.count - 1, type)
   }
