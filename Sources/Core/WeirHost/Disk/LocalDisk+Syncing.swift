@@ -5,7 +5,6 @@ extension LocalDisk {
   /// As many wait for the disk at once. File systems bring to the disk together what several ask for: two thousand
   /// small files take 0.4 s by 8 threads, and 11 s by one.
   private static let waitersMax = 16
-  private static let stackBytes = 256 << 10
   /// From so many files on, the whole file system is synced before them. They are then on the disk, and their own syncs
   /// only say so, or what went wrong: ten thousand files take 1 s instead of 2.5 s.
   private static let filesWithSystemMin = 256
@@ -17,16 +16,7 @@ extension LocalDisk {
       syncFileSystem(of: try LocalFile(LocalDisk.expanded(paths[0]), flags: O_RDONLY).descriptor)
     }
     let queue = SyncQueue(paths)
-    var waiters: [PosixThread] = []
-    for number in 1..<max(1, min(LocalDisk.waitersMax, paths.count)) {
-      // Without further threads, this thread syncs the rest.
-      do throws(HostError) {
-        waiters.append(try PosixThread(name: "sync \(number)", stackBytes: LocalDisk.stackBytes) { queue.run() })
-      } catch { break }
-    }
-    // Which files this thread gets depends on the speed of the others, and must not decide a simulated run.
-    Simulation.keepingTurn { queue.run() }
-    for waiter in waiters { waiter.join() }
+    SyncWaiters.ofProcess.run(queue, helperCount: min(LocalDisk.waitersMax, paths.count) - 1)
     if let failure = queue.failure { throw failure }
   }
 
@@ -54,8 +44,83 @@ extension LocalDisk {
   }
 }
 
+/// The threads that wait for the disk beside the caller of a sync. Starting them would cost more than the syncs of a
+/// small write, so each stays until it has been idle for a while.
+private final class SyncWaiters: @unchecked Sendable {
+  // `@unchecked`: the variables, and `helperCount` of the queues, are accessed under `lock`.
+  private let lock: SystemLock = SystemLock()
+  private let hasWork: SystemLock.Condition = SystemLock.Condition()
+  private var queues: [SyncQueue] = []
+  private var idleCount: Int = 0
+
+  private static let stackBytes: Int = 256 << 10
+  private static let idleMilliseconds: Int = 1000
+  private static let shared: Atomic<Unmanaged<SyncWaiters>?> = Atomic(nil)
+  /// A forked child has neither the threads of its parent nor a usable lock.
+  private static let forkHandler: Int32 = pthread_atfork(nil, nil) { SyncWaiters.shared.store(nil, ordering: .relaxed) }
+
+  static var ofProcess: SyncWaiters {
+    if let known = shared.load(ordering: .acquiring) { return known.takeUnretainedValue() }
+    _ = forkHandler
+    let made: Unmanaged<SyncWaiters> = .passRetained(SyncWaiters())
+    if !shared.compareExchange(expected: nil, desired: made, ordering: .acquiringAndReleasing).exchanged {
+      made.release()
+    }
+    return SyncWaiters.ofProcess
+  }
+
+  deinit {
+    hasWork.deallocate()
+    lock.deallocate()
+  }
+
+  /// Returns when all paths are synced, or one has failed and no thread works on the queue.
+  func run(_ queue: SyncQueue, helperCount: Int) {
+    let wanted: Int = max(helperCount, 0)
+    let woken: Int = lock.withLock {
+      queues.append(queue)
+      let count: Int = min(wanted, idleCount)
+      for _ in 0..<count { hasWork.wake() }
+      return count
+    }
+    for _ in woken..<wanted {
+      // Without further threads, the others sync the rest.
+      if (try? PosixThread(name: "weir sync", stackBytes: Self.stackBytes) { [self] in help() }) == nil { break }
+    }
+    // Which files this thread gets depends on the speed of the others, and must not decide a simulated run.
+    Simulation.keepingTurn { queue.run() }
+    lock.withLock {
+      queues.removeAll { $0 === queue }
+      while queue.helperCount > 0 { lock.wait() }
+    }
+  }
+
+  private func help() {
+    lock.lock()
+    defer { lock.unlock() }
+    var end: Deadline = Deadline(milliseconds: Self.idleMilliseconds)
+    while true {
+      if let queue = queues.first(where: \.hasPathsLeft) {
+        queue.helperCount += 1
+        lock.unlock()
+        queue.run()
+        lock.lock()
+        queue.helperCount -= 1
+        if queue.helperCount == 0 { lock.wakeAll() }
+        end = Deadline(milliseconds: Self.idleMilliseconds)
+        continue
+      }
+      guard !end.isOver else { return }
+      idleCount += 1
+      hasWork.wait(lock, milliseconds: end.millisecondsLeft)
+      idleCount -= 1
+    }
+  }
+}
+
 /// Paths that are still to be synced.
 private final class SyncQueue: Sendable {
+  nonisolated(unsafe) var helperCount: Int = 0
   private let paths: [String]
   private let next = Atomic(0)
   private let failed = Mutex<HostError?>(nil)
@@ -63,6 +128,8 @@ private final class SyncQueue: Sendable {
   init(_ paths: [String]) { self.paths = paths }
 
   var failure: HostError? { failed.withLock { $0 } }
+
+  var hasPathsLeft: Bool { failure == nil && next.load(ordering: .relaxed) < paths.count }
 
   func run() {
     while failure == nil {
