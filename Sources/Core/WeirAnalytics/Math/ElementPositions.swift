@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// Functions that compare each element with others of its vector.
@@ -6,9 +7,8 @@ package enum ElementPositions {
 
   /// Whether each row has a duplicate. `keep` names the row of each set of duplicates that does not count as one.
   /// - Precondition: there is a column, and all columns have equal length.
-  package static func isDuplicated(_ columns: [Vector], _ keep: Keep) throws -> Vector {
-    var firsts = try firstEqualRows(columns[0])
-    for column in columns.dropFirst() { firsts = try firstEqualRows(firsts, try firstEqualRows(column)) }
+  package static func isDuplicated(_ columns: [Vector], _ keep: Keep, _ threads: any Threads) throws -> Vector {
+    let firsts: [Int] = try firstEqualRows(columns, threads)
     // The last row of each set of equal rows, at the index of its first row.
     var lasts = firsts
     if keep != .first { for row in firsts.indices { lasts[firsts[row]] = row } }
@@ -18,6 +18,23 @@ package enum ElementPositions {
       target[row] = keep != .last && row != first || keep != .first && row != lasts[first] ? 1 : 0
     }
     return result
+  }
+
+  /// Returns the index of the first row that is equal in all columns, for each row.
+  private static func firstEqualRows(_ columns: [Vector], _ threads: any Threads) throws -> [Int] {
+    guard Shortcut.largeKernels.pays(columns[0].count, from: 256),
+      columns.allSatisfy({ !$0.storage.isNested && $0.type != .void })
+    else {
+      var firsts: [Int] = try firstEqualRows(columns[0])
+      for column in columns.dropFirst() { firsts = try firstEqualRows(firsts, try firstEqualRows(column)) }
+      return firsts
+    }
+    let groups: RowGrouping = try RowGrouping.make(keys: columns, threads: threads)
+    let (ids, firstRows) = (groups.ids.pointer(Int32.self), groups.firstRows)
+    defer { withExtendedLifetime(groups) {} }
+    return .build(groups.rowCount) { firsts in
+      for row in 0..<groups.rowCount { firsts[row] = firstRows[Int(ids[row])] }
+    }
   }
 
   /// Returns the index of the first equal element for each element.

@@ -87,8 +87,13 @@ package enum Flattening {
   package static func ungrouped(_ snapshot: TableSnapshot) throws -> TableSnapshot {
     let listed = snapshot.columns.first { isLists($0) }
     guard snapshot.rowCount > 0, let listed else { return snapshot }
-    let lengths = (0..<snapshot.rowCount).map { listLength(listed, $0) }
-    let rows = lengths.enumerated().flatMap { repeatElement($0.offset, count: $0.element) }
+    let offsets: [Int] = listOffsets(listed)
+    let rows: [Int] = try .build(offsets[snapshot.rowCount]) { rows in
+      for row in 0..<snapshot.rowCount {
+        try Interruption.check(atRow: row)
+        for place in offsets[row]..<offsets[row + 1] { rows[place] = row }
+      }
+    }
     let columns = try snapshot.columns.map { column in
       guard isLists(column) else { return try column.gather(rows) }
       let values = try listValues(column)
@@ -104,7 +109,13 @@ package enum Flattening {
     return tuple.isColumnar || (0..<tuple.count).contains { index in tuple.withCell(index) { $0.vector != nil } }
   }
 
-  private static func listLength(_ column: Vector, _ row: Int) -> Int { column.cell(at: row).vector?.count ?? 1 }
+  /// Where the values of each row begin, and their number. A scalar counts as one value.
+  private static func listOffsets(_ column: Vector) -> [Int] {
+    if let lists = column as? ArrayVector { return lists.offsets }
+    var offsets: [Int] = [0]
+    for row in 0..<column.count { offsets.append(offsets[row] + (column.cell(at: row).vector?.count ?? 1)) }
+    return offsets
+  }
 
   private static func listValues(_ column: Vector) throws -> Vector {
     if let lists = column as? ArrayVector { return lists.values }

@@ -183,10 +183,9 @@ package enum VectorEquality {
       let numbers = values.pointer(Double.self)
       return numbers[left] == numbers[right] || (numbers[left].isNull && numbers[right].isNull)
     case .wide: return values.pointer(Wide.self)[left] == values.pointer(Wide.self)[right]
-    case .string: return values.text(at: left).hasSameBytes(as: values.text(at: right))
+    case .string: return KeyHash.equals(values, left, values, right)
     case .any, .array:
-      return values.isNull(at: left) && values.isNull(at: right)
-        || KeyHash.equals(values.cell(at: left), values.cell(at: right))
+      return values.isNull(at: left) && values.isNull(at: right) || KeyHash.equals(values, left, values, right)
     }
   }
 }

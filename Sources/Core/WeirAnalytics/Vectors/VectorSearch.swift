@@ -10,7 +10,7 @@ package enum VectorSearch {
     let index = try KeyIndex(over: comparable.values)
     for row in 0..<wanted.count {
       try Interruption.check(atRow: row)
-      output[row] = Int32(truncatingIfNeeded: index.find(comparable.wanted.cell(at: row), in: comparable.values) ?? -1)
+      output[row] = Int32(truncatingIfNeeded: index.find(row, of: comparable.wanted, in: comparable.values) ?? -1)
     }
     return result
   }

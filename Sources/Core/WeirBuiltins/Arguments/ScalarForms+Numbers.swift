@@ -171,6 +171,9 @@ extension ScalarForms {
   /// Whether the membership of an integer, time or string in a list of its type equals `answer`. Declines a null.
   static func membership(_ call: borrowing Call, _ answer: Bool) -> RawCell? {
     let (value, list) = (call.words(0), call.words(1))
+    if list.kindByte == HeapKind.dictionary.byte || list.kindByte == HeapKind.set.byte {
+      return InOperator.isKey(call[0], of: call[1]).map { Cell.bool($0 == answer).raw }
+    }
     guard list.kindByte == HeapKind.vector.byte, value.isTyped || value.kindByte == HeapKind.string.byte else {
       return nil
     }

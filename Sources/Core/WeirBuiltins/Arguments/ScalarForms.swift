@@ -42,7 +42,8 @@ enum ScalarForms {
 
   static func byteCount(_ value: RawCell) -> RawCell {
     guard value.kindByte == HeapKind.string.byte else { return Cell.missing.raw }
-    var text = value.withObject(as: StringObject.self) { $0.value }
-    return Cell.int(text.withUTF8 { ForeignBytes.withBytes(of: $0) { $0.count } }).raw
+    var count: Int = 0
+    value.withObject(as: StringObject.self) { $0.withBytes { count = $0.count } }
+    return Cell.int(count).raw
   }
 }

@@ -20,7 +20,7 @@ extension StandardCatalog {
       }
       // The search keeps several numbers for each row, and more for several columns.
       try BufferPool.checkRoom(rows: columns[0].count, columns: 1, bytesEach: columns.count > 1 ? 128 : 48)
-      return .vector(try ElementPositions.isDuplicated(columns, try keep(call)))
+      return .vector(try ElementPositions.isDuplicated(columns, try keep(call), call.session.host.threads))
     }.onRows(.combining),
     Builtin("valueChanged(X, [mode='prev'])", axis: .vector) { call in
       guard let mode = ElementPositions.Neighbour(rawValue: try call.string(1, default: "prev")) else {

@@ -32,10 +32,12 @@ extension Vector {
       return result
     }
     if type.isDecimal, self.type.isNumeric, storage.isFixedWidth { return try decimals(type, scale: scale) }
-    if type == .symbol, storage == .string, count >= groupingChunkRows { return try distinctTextsAsSymbols() }
+    if type == .symbol, storage == .string || storage.isFixedWidth, count >= groupingChunkRows {
+      return try (storage == .string ? self : texts(as: .string)).distinctTextsAsSymbols()
+    }
     if let symbols = self as? SymbolVector { return try symbols.mappingValues { try $0.cast(to: type, scale: scale) } }
     if type.isLiteral, storage != .any, storage != .array { return try texts(as: type) }
-    if let parsed = try (self as? StringVector)?.parsed(as: type) { return parsed }
+    if let parsed = try (self as? StringVector)?.parsed(as: type, scale: scale) { return parsed }
     let result = try Vector.empty(type, capacity: count, scale: scale)
     for index in 0..<count {
       try Interruption.check(atRow: index)
@@ -127,6 +129,12 @@ extension Vector {
         isNull(at: row) ? 0 : NumberText.write(values[row], to: bytes)
       }
     }
+    if own == .uuid || own == .int128 {
+      let values = pointer(Wide.self)
+      return try StringVector.written(type, count: count, bytesMax: WideText.digitBytesMax) { row, bytes in
+        isNull(at: row) ? 0 : WideText.writeDigits(values[row], isUUID: own == .uuid, to: bytes)
+      }
+    }
     guard own.isTemporal || own.category == .integral && own != .char else {
       return try StringVector.written(type, count: count) { $1 += text(at: $0).utf8 }
     }
@@ -142,13 +150,14 @@ extension Vector {
   /// The text of one element, as `string` makes it; empty for null.
   package final func text(at index: Int) -> String {
     if let symbols = self as? SymbolVector { return symbols.symbol(at: index) }
-    return cell(at: index).text
+    guard storage == .string else { return cell(at: index).text }
+    return String(decoding: unsafeDowncast(self, to: StringVector.self).bytes(at: index), as: UTF8.self)
   }
 }
 
 extension StringVector {
   /// The strings as numbers, times, durations or identifiers, as `ScalarParser` reads them; nil for other types.
-  fileprivate func parsed(as type: ElementType) throws -> Vector? {
+  fileprivate func parsed(as type: ElementType, scale: Int) throws -> Vector? {
     if type.isTemporal {
       let zone = SessionZone.ofTask.value?.current
       return try FixedVector.ofIntegers(type, count: count) { row in
@@ -173,6 +182,27 @@ extension StringVector {
       for row in 0..<count {
         try Interruption.check(atRow: row)
         target[row] = WideParser.parse(bytes(at: row), as: type) ?? null
+      }
+      return result
+    }
+    if type.isDecimal {
+      let result = try FixedVector(type, count: count, scale: scale)
+      for row in 0..<count {
+        try Interruption.check(atRow: row)
+        if let value = try ScalarParser.unscaledDecimal(bytes(at: row), scale: scale) {
+          try DecimalElements.store(value, result, row)
+        } else {
+          DecimalElements.storeNull(result, row)
+        }
+      }
+      return result
+    }
+    if type == .float {
+      let result = try Vector.empty(type, capacity: count)
+      for row in 0..<count {
+        try Interruption.check(atRow: row)
+        let short: Double? = ScalarParser.shortDecimal(bytes(at: row))
+        try result.append(try short.map { .float(Float($0)) } ?? cell(at: row).castScalar(to: .float))
       }
       return result
     }

@@ -65,6 +65,16 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
     try self.init(
       keyType: keys.type, keyScale: keys.scale, valueType: values.storage == .array ? .any : values.type,
       valueScale: values.scale, isOrdered: isOrdered, isSynchronized: isSynchronized)
+    if !values.storage.isNested, keys.type != .void, values.type != .void,
+      Shortcut.largeKernels.pays(keys.count, from: 32)
+    {
+      let (firsts, lasts) = try KeyIndex.distinctRows(of: keys)
+      try keyVector.append(contentsOf: try keys.gather(firsts))
+      try valueVector.append(contentsOf: try values.gather(lasts))
+      index = try KeyIndex(over: keyVector)
+      checkInvariants(from: 0)
+      return
+    }
     for row in 0..<keys.count {
       try Interruption.check(atRow: row)
       try set(keys.cell(at: row), values.cell(at: row))
@@ -225,6 +235,21 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
       return Unmanaged.passUnretained(dictionary.valueVector)._withUnsafeGuaranteedRef { values in
         values.scalar(at: position).map { ($0, position) }
       }
+    }
+  }
+
+  /// Whether the dictionary that `words` refer to has a key.
+  /// - Returns: nil when the key needs a conversion or is a BLOB or a decimal, and for a shared dictionary.
+  static func hasKey(_ key: RawCell, in words: RawCell) -> Bool? {
+    words.withObject(as: DictionaryObject.self) { dictionary in
+      let type: ElementType = dictionary.keyVector.type
+      let storage: Storage = dictionary.keyVector.storage
+      let isPlain: Bool =
+        type == .string || type == .symbol
+        ? key.tag == UInt64(HeapKind.string.byte) | UInt64(ElementType.string.rawValue) << 8
+        : (storage == .int32 || storage == .int64) && (type.isIntegerLike || type.isTemporal)
+          && (key.tag == dictionary.keyVector.scalarTag || dictionary.isWidenedKey(key))
+      return isPlain && dictionary.lock == nil ? dictionary.position(key) != nil : nil
     }
   }
 

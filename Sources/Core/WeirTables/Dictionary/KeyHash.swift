@@ -55,8 +55,23 @@ package enum KeyHash {
     case .double: hash(keys.pointer(Double.self)[row])
     case .wide: hash(keys.pointer(Wide.self)[row])
     case .string: (keys as? StringVector).map { hash($0.bytes(at: row)) } ?? 0
+    case .symbol: hash(unsafeDowncast(keys, to: SymbolVector.self).symbol(at: row))
+    case .array: hash(list: row, of: unsafeDowncast(keys, to: ArrayVector.self))
     default: hash(keys.cell(at: row))
     }
+  }
+
+  @inline(never)
+  private static func hash(list row: Int, of lists: ArrayVector) -> UInt64 {
+    (lists.offsets[row]..<lists.offsets[row + 1]).reduce(1) { mix($0 &+ hash(lists.values, $1)) }
+  }
+
+  @inline(never)
+  private static func equals(list row: Int, of lists: ArrayVector, _ other: Int, of others: ArrayVector) -> Bool {
+    let own: Range<Int> = lists.offsets[row]..<lists.offsets[row + 1]
+    let shift: Int = others.offsets[other] - own.lowerBound
+    return own.upperBound + shift == others.offsets[other + 1]
+      && own.allSatisfy { equals(lists.values, $0, others.values, $0 + shift) }
   }
 
   package static func equals(_ keys: Vector, _ row: Int, _ key: borrowing Cell) -> Bool {
@@ -92,6 +107,14 @@ package enum KeyHash {
     case .int64: keys.pointer(Int64.self)[row] == others.pointer(Int64.self)[other]
     case .string where others.storage == .string:
       equals(keys, row, bytes: unsafeDowncast(others, to: StringVector.self).bytes(at: other))
+    case .symbol where others.storage == .symbol:
+      unsafeDowncast(keys, to: SymbolVector.self).symbol(at: row)
+        .hasSameBytes(as: unsafeDowncast(others, to: SymbolVector.self).symbol(at: other))
+    case .wide where others.storage == .wide: keys.pointer(Wide.self)[row] == others.pointer(Wide.self)[other]
+    case .array where others.storage == .array && others.type == keys.type:
+      equals(
+        list: row, of: unsafeDowncast(keys, to: ArrayVector.self), other,
+        of: unsafeDowncast(others, to: ArrayVector.self))
     default: equals(keys, row, others.cell(at: other))
     }
   }

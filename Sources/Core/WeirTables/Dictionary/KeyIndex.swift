@@ -25,6 +25,30 @@ package struct KeyIndex {
     find(hash: KeyHash.hash(key)) { KeyHash.equals(keys, $0, key) }
   }
 
+  /// The position of the element of another vector, or nil.
+  /// - Precondition: the element is a scalar of the type of `keys`.
+  package func find(_ row: Int, of others: Vector, in keys: Vector) -> Int? {
+    guard others.storage == keys.storage, !keys.storage.isNested else { return find(others.cell(at: row), in: keys) }
+    return find(hash: KeyHash.hash(others, row)) { KeyHash.equals(keys, $0, others, row) }
+  }
+
+  /// The first and the last row of each distinct element, in the order of the first ones.
+  static func distinctRows(of keys: Vector) throws -> (firsts: [Int], lasts: [Int]) {
+    try BufferPool.checkRoom(rows: keys.count, columns: 1, bytesEach: 32)
+    var index: KeyIndex = KeyIndex()
+    var firsts: [Int] = []
+    // By first row, the last one.
+    var lasts: [Int] = Array(repeating: 0, count: keys.count)
+    for row in 0..<keys.count {
+      try Interruption.check(atRow: row)
+      try index.checkGrowth()
+      let first: Int = index.insert(row, keys) ?? row
+      if first == row { firsts.append(row) }
+      lasts[first] = row
+    }
+    return (firsts, firsts.map { lasts[$0] })
+  }
+
   /// The position of the key with this `KeyHash`, or nil. `equals` compares the key at a position with it.
   @inline(__always)
   func find(hash: UInt64, where equals: (Int) -> Bool) -> Int? {

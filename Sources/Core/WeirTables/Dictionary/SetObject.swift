@@ -13,7 +13,12 @@ package final class SetObject: HeapObject, @unchecked Sendable {
     }
     elements = try vector.emptyLike(capacity: vector.count)
     index = KeyIndex()
-    try insert(contentsOf: vector)
+    guard vector.type != .void, Shortcut.largeKernels.pays(vector.count, from: 32) else {
+      try insert(contentsOf: vector)
+      return
+    }
+    try elements.append(contentsOf: try vector.gather(try KeyIndex.distinctRows(of: vector).firsts))
+    index = try KeyIndex(over: elements)
   }
 
   private init(elements: Vector, index: KeyIndex) {

@@ -34,18 +34,31 @@ package enum InOperator {
     }
   }
 
+  /// Looks a scalar up in the index of a set or dictionary; nil where its keys have to be converted or compared, and
+  /// for a shared dictionary.
+  package static func isKey(_ value: borrowing Cell, of keys: borrowing Cell) -> Bool? {
+    guard value.isScalar else { return nil }
+    guard keys.heapKind == .set else {
+      return keys.heapKind == .dictionary ? DictionaryObject.hasKey(value.raw, in: keys.raw) : nil
+    }
+    let set: SetObject = keys.unsafeObject(as: SetObject.self)
+    return isIndexed(value.elementType, among: set.elements.type) ? set.contains(value) : nil
+  }
+
+  /// Whether values are keys of a type without a conversion.
+  private static func isIndexed(_ own: ElementType, among type: ElementType) -> Bool {
+    own == type && (type.isIntegerLike || type.isTemporal)
+      || (own == .string || own == .symbol) && (type == .string || type == .symbol)
+  }
+
   /// Looks a few values up in the index of a set or dictionary; nil where its keys have to be converted or compared.
   private static func probe(_ keys: borrowing Cell, for values: borrowing Cell) throws -> Cell? {
     let (set, dictionary): (SetObject?, DictionaryObject?) = (keys.set, keys.dictionary)
     guard let type: ElementType = set?.elements.type ?? dictionary?.keyType,
       let count: Int = values.isScalar ? 1 : values.vector.flatMap({ $0.storage.isNested ? nil : $0.count }),
-      Shortcut.keyLookups.pays(set?.count ?? dictionary?.count ?? 0, from: 8 * count, eager: 0)
+      Shortcut.keyLookups.pays(set?.count ?? dictionary?.count ?? 0, from: 8 * count, eager: 0),
+      isIndexed(values.elementType, among: type)
     else { return nil }
-    let texts: [ElementType] = [.string, .symbol]
-    let own: ElementType = values.elementType
-    guard own == type && (type.isIntegerLike || type.isTemporal) || texts.contains(own) && texts.contains(type) else {
-      return nil
-    }
     return try OperatorKernel.mapElements(values, "in") { values in
       let found = try FixedVector(.bool, count: values.count)
       for row in 0..<values.count {
@@ -218,7 +231,7 @@ package enum InOperator {
     let index = try KeyIndex(over: keys)
     for row in 0..<values.count {
       try Interruption.check(atRow: row)
-      result[row] = index.find(values.cell(at: row), in: keys) != nil ? 1 : 0
+      result[row] = index.find(row, of: values, in: keys) != nil ? 1 : 0
     }
   }
 

@@ -125,10 +125,15 @@ package enum ScalarParser {
   }
 
   private static func decimal(_ bytes: UnsafeBufferPointer<UInt8>, _ type: ElementType, scale: Int) throws -> Cell {
+    guard let value = try unscaledDecimal(bytes, scale: scale) else { return .null(type, scale: scale) }
+    return try DecimalScale.cell(value, type, scale: scale)
+  }
+
+  /// The number of a text in units of its last decimal place; nil for a text that is no number.
+  /// - Throws: `.overflow` beyond 128 bits.
+  static func unscaledDecimal(_ bytes: UnsafeBufferPointer<UInt8>, scale: Int) throws -> Int128? {
     if let plain = withoutExponent(bytes) {
-      var value = Cell.null(type, scale: scale)
-      try plain.withUnsafeBufferPointer { value = try decimal($0, type, scale: scale) }
-      return value
+      return try plain.withUnsafeBufferPointer { try unscaledDecimal($0, scale: scale) }
     }
     var value = Int128(0)
     var digitsBehindPoint = -1
@@ -144,22 +149,24 @@ package enum ScalarParser {
         digitsBehindPoint = 0
         continue
       }
-      guard byte &- 48 <= 9 else { return .null(type, scale: scale) }
+      guard byte &- 48 <= 9 else { return nil }
       if digitsBehindPoint >= scale {
         if digitsBehindPoint == scale { roundUp = byte >= UInt8(ascii: "5") }
         digitsBehindPoint += 1
         continue
       }
-      let (scaled, overflow) = value.multipliedReportingOverflow(by: 10)
       let digit = Int128(byte &- 48)
-      guard !overflow, scaled <= .max - digit else { throw KernelError(.overflow, "Decimal math overflow") }
-      value = scaled + digit
+      // A checked product of 128 bits is slow, and few numbers come near the limit.
+      guard value < 1 << 120 || value <= (.max - digit) / 10 else {
+        throw KernelError(.overflow, "Decimal math overflow")
+      }
+      value = value &* 10 &+ digit
       if digitsBehindPoint >= 0 { digitsBehindPoint += 1 }
     }
-    guard index > firstDigit else { return .null(type, scale: scale) }
+    guard index > firstDigit else { return nil }
     guard !roundUp || value < .max else { throw KernelError(.overflow, "Decimal math overflow") }
     value = try DecimalScale.rescale(value, from: min(max(digitsBehindPoint, 0), scale), to: scale) + (roundUp ? 1 : 0)
-    return try DecimalScale.cell(negative ? -value : value, type, scale: scale)
+    return negative ? -value : value
   }
 
   static func duration(_ bytes: UnsafeBufferPointer<UInt8>) -> Cell {

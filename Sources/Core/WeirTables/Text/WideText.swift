@@ -2,11 +2,10 @@
 package enum WideText {
   package static func format(_ value: Wide, _ type: ElementType) -> String {
     switch type {
-    case .uuid: uuid(value)
     case .ipAddress: ipAddress(value)
     case .complex: complex(value)
     case .point: "(\(NumberText.console(first(value))), \(NumberText.console(second(value))))"
-    default: hexadecimal(value.high, 16) + hexadecimal(value.low, 16)
+    default: String(unsafeUninitializedCapacity: digitBytesMax) { writeDigits(value, isUUID: type == .uuid, to: $0) }
     }
   }
 
@@ -20,10 +19,22 @@ package enum WideText {
     return String(repeating: "0", count: max(0, width - digits.utf8.count)) + digits
   }
 
-  private static func uuid(_ value: Wide) -> String {
-    let digits = Array((hexadecimal(value.high, 16) + hexadecimal(value.low, 16)).utf8)
-    let parts = [digits[0..<8], digits[8..<12], digits[12..<16], digits[16..<20], digits[20..<32]]
-    return parts.map { String(decoding: $0, as: UTF8.self) }.joined(separator: "-")
+  static let digitBytesMax: Int = 36
+
+  /// Writes 32 hexadecimal digits, with the hyphens of a UUID.
+  /// - Returns: the number of bytes.
+  static func writeDigits(_ value: Wide, isUUID: Bool, to bytes: UnsafeMutableBufferPointer<UInt8>) -> Int {
+    var count: Int = 0
+    for place in 0..<32 {
+      if isUUID, place >= 8, place <= 20, place % 4 == 0 {
+        bytes[count] = UInt8(ascii: "-")
+        count += 1
+      }
+      let digit = UInt8(truncatingIfNeeded: (place < 16 ? value.high : value.low) >> (60 - 4 * (place % 16))) & 15
+      bytes[count] = digit < 10 ? 48 + digit : 87 + digit
+      count += 1
+    }
+    return count
   }
 
   private static func complex(_ value: Wide) -> String {
