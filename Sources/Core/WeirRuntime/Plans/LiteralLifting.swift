@@ -17,8 +17,8 @@ package struct LiteralLifting {
   private let scope: Scope
 
   private static let clauses: ClauseSet = [.exec, .distinct, .top, .conditions, .grouping, .having, .order, .limit]
-  /// No script can write a name that begins like this.
-  private static let prefix: String = "\u{0}literal"
+  /// No script can write a name that begins like this, and no hint takes it for a misspelling.
+  private static let prefix: String = String(repeating: "\u{0}", count: 10)
 
   static func variable(_ index: Int) -> String { prefix + String(index) }
 
