@@ -145,7 +145,8 @@ package func weir_start_execute(
     }
     let hasOnlyScalars: Bool = arguments.allSatisfy { name, value in
       let kind: HeapKind? = value.cell.heapKind
-      return (name.hasPrefix("?") || name.hasPrefix("$")) && (kind == nil || kind == .string || kind == .wide)
+      let isSmall: Bool = kind == nil || kind == .wide || value.cell.stringValue?.utf8.count ?? .max <= 1024
+      return (name.hasPrefix("?") || name.hasPrefix("$")) && isSmall
     }
     var isShort: ((Session) -> Bool)?
     if hasOnlyScalars { isShort = { statement.isShort(in: $0) } }
