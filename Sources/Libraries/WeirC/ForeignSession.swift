@@ -17,6 +17,8 @@ final class ForeignTask: ForeignObject, @unchecked Sendable {
   fileprivate var isCancelled = false
   /// Whether it was a short statement when it started.
   fileprivate var isShort: Bool = false
+  /// Set if it has run on its caller's thread, and only its notices are left.
+  fileprivate var computed: (outcome: Result<ForeignValue?, any Error>, notices: HeldNotices)?
   fileprivate(set) var outcome: Result<ForeignValue?, any Error>?
 
   fileprivate init(_ session: ForeignSession, _ work: @escaping Work) { (self.session, self.work) = (session, work) }
@@ -161,8 +163,15 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   /// - Precondition: the calling thread has made it the running task.
   private func runIfShort(_ task: ForeignTask, _ isShort: (Session) -> Bool) {
     task.isShort = session.map(isShort) == true
-    if task.isShort, isSettled { return ForeignSession.ofThread.withValue(self) { perform(task, isAwaited: false) } }
+    var computed: (outcome: Result<ForeignValue?, any Error>, notices: HeldNotices)?
+    if task.isShort, isSettled {
+      let notices: HeldNotices = HeldNotices()
+      let outcome: Result<ForeignValue?, any Error> = HeldNotices.ofThread.withValue(notices) { compute(task) }
+      if notices.isEmpty { return finish(task, outcome, isAwaited: false) }
+      computed = (outcome, notices)
+    }
     monitor.withLock {
+      task.computed = computed
       running = nil
       waiting.insert(task, at: 0)
       monitor.wakeAll()
@@ -198,7 +207,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   private func stop(_ task: ForeignTask, with error: KernelError = Interruption.error) {
     task.isCancelled = true
     if task === running { cancellation.request() }
-    guard let index = waiting.firstIndex(where: { $0 === task }) else { return }
+    guard task.computed == nil, let index = waiting.firstIndex(where: { $0 === task }) else { return }
     waiting.remove(at: index)
     (task.work, task.outcome) = (nil, .failure(error))
     monitor.wakeAll()
@@ -238,8 +247,12 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     }
   }
 
-  /// - Parameter isAwaited: whether another thread may wait for the task.
-  private func perform(_ task: ForeignTask, isAwaited: Bool = true) {
+  private func perform(_ task: ForeignTask) {
+    task.computed?.notices.deliver()
+    finish(task, task.computed?.outcome ?? compute(task), isAwaited: true)
+  }
+
+  private func compute(_ task: ForeignTask) -> Result<ForeignValue?, any Error> {
     let outcome = Result<ForeignValue?, any Error> {
       guard let session, let work = task.work.take() else { throw ForeignSession.closed }
       return try session.run {
@@ -255,6 +268,11 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     }
     zone.confirmProposal()
     if let context = session?.context { policy.withLock { $0 = context.restriction } }
+    return outcome
+  }
+
+  /// - Parameter isAwaited: whether another thread may wait for the task.
+  private func finish(_ task: ForeignTask, _ outcome: Result<ForeignValue?, any Error>, isAwaited: Bool) {
     monitor.withLock {
       task.outcome = outcome
       if case .success = outcome { isSettled = task.isShort } else { isSettled = false }

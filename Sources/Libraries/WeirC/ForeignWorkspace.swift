@@ -51,7 +51,7 @@ final class ForeignWorkspace: @unchecked Sendable {
     let gate = CallbackGate()
     self.gate = gate
     print = ForeignWorkspace.output(options.print, options.context, gate)
-    notify = ForeignWorkspace.output(options.notify, options.context, gate)
+    notify = HeldNotices.holding(ForeignWorkspace.output(options.notify, options.context, gate))
     let named: String? = options.home.map(SystemProcess.text).flatMap { $0 == HomeDirectory.memory ? nil : $0 }
     (isHomeTemporary, isWriter) = (named == nil, !options.read_only)
     let disk = Host.system.disk

@@ -38,7 +38,7 @@ STATEMENTS = [
     "exec id from t where px < {} or qty > {}",
     "select id from t where day between {} and {} order by 1 desc",
     "select count(*) from t where ts = {}",
-    "select id from t where day > {}, qty != {}, nothing > 1",
+    "select id from t where day > {}, qty != {}, literal0 > 1",
     "select top {} id, {} from t where t.id > {}",
     "select sum(px) from t where id > {} group by sym having sum(px) > {} limit 2",
     "select id from t where id in ({}, {}) and v = {}",
@@ -266,6 +266,8 @@ def test_short_statements_stay_on_the_thread_of_their_caller(s):
         ("share(t, `listed)", "select px from listed where id = ?", [1]),
         ("share(t, `listed)", "select px from t where id = ?", [1]),
         ("def sum(x) { return 1 }", "select sum(px) from t where id = ?", [1]),
+        ("t = table(1 2 as id, array(INT[]).append!([1 2, 3 4]) as v)", "select v * v from t where id = ?", [1]),
+        ("NULL", "select id from t where sym + sym > sym and id = ?", [1]),
         ("v = 1", "select px from t where id = ? + v", [1]),
         ("NULL", "select python(px) from t where id = ?", [1]),
         ("NULL", "select px from t where id = ?", [[1] * 6]),
@@ -275,6 +277,17 @@ def test_statements_that_may_wait_or_take_long_go_to_the_thread_of_the_session(s
     s.register("python", lambda values: values)
     s.run(before)
     assert wakes(lambda _: s.sql(text, values)) > 10
+
+
+def test_a_notice_of_a_short_statement_comes_on_the_thread_of_the_session(s, monkeypatch):
+    notices = []
+    monkeypatch.setattr("weir._notices.deliver", lambda text: notices.append((threading.get_ident(), text)))
+    s.run("t = table(1 2 as id, 1f 2f as n)")
+    assert wakes(lambda k: s.run(f"update t set n = {k} where id = 1")) < 5
+    s.run("update t set n = 16777217 where id = 1")
+    [(thread, text)] = notices
+    assert thread != threading.get_ident() and "lost-fraction" in text
+    assert s.run("exec n from t where id = 1").to_list() == [16777216]
 
 
 def test_threads_with_small_stacks_share_a_session_with_others(s):
