@@ -210,7 +210,7 @@ private enum AmericanHolidays {
 
 /// When the exchanges of mainland China are closed from Monday to Friday, as their yearly notices say.
 private enum ChineseHolidays {
-  static let years = 1991...2026
+  static let years = 1991...2027
 
   static var days: [Int] {
     text.split(whereSeparator: { $0 == " " || $0 == "\n" }).flatMap { word -> [Int] in
@@ -261,5 +261,6 @@ private enum ChineseHolidays {
     20240101 20240209-20240216 20240404-20240405 20240501-20240503 20240610 20240916-20240917 20241001-20241007
     20250101 20250128-20250204 20250404 20250501-20250505 20250602 20251001-20251008
     20260101-20260102 20260216-20260223 20260406 20260501-20260505 20260619 20260925 20261001-20261007
+    20270101 20270205-20270212 20270405 20270503-20270505 20270609 20270915 20271001-20271007
     """
 }
