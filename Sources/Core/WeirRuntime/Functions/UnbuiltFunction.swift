@@ -5,7 +5,7 @@ import WeirTables
 package final class UnbuiltFunction: Function, @unchecked Sendable {
   // Unchecked: all properties are constants.
   /// What to use instead, or why there is no such function; nil where there is nothing to say.
-  private let advice: String?
+  let advice: String?
 
   package init(name: String, advice: String?) {
     self.advice = advice
@@ -67,9 +67,11 @@ package final class UnbuiltNames: Sendable {
     group(of: name).map { UnbuiltFunction(name: name, advice: $0.advice) }
   }
 
+  func hasPlugIn(_ name: String) -> Bool { UnbuiltNames.words(plugIns.lowercased()).contains(name.lowercased()) }
+
   /// A function such as `redis::connect`; nil where no missing plug-in has the module's name.
   func function(_ name: String, ofPlugIn module: String) -> UnbuiltFunction? {
-    guard UnbuiltNames.words(plugIns.lowercased()).contains(module.lowercased()) else { return nil }
+    guard hasPlugIn(module) else { return nil }
     let advice = "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
     return UnbuiltFunction(name: "\(module)::\(name)", advice: advice)
   }

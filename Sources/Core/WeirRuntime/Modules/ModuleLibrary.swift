@@ -178,9 +178,9 @@ package final class ModuleLibrary {
     if let text = texts[name] { return session.addSource(text, name: name) }
     let file = path.joined(separator: "/") + ModuleLibrary.textEnding
     do {
-      for candidate in candidates(path, [ModuleLibrary.textEnding]) {
+      for candidate in analysis == nil ? [] : try candidates(path, [ModuleLibrary.textEnding], session.moduleDisk) {
         if let text = try analysis?.textOfFile(candidate) { return session.addSource(text, name: candidate) }
-        if try analysis == nil || session.moduleDisk.exists(candidate) { break }
+        if try session.moduleDisk.exists(candidate) { break }
       }
       if let found = try self.file(path, [ModuleLibrary.textEnding, ModuleLibrary.packedEnding], session.moduleDisk) {
         let opened = try ModuleFile(found, on: session.moduleDisk)
@@ -201,7 +201,7 @@ package final class ModuleLibrary {
     throw ScriptError(
       .name,
       "there is \(missing) `\(name)`: no file `\(file)` in \(directories.map { "`\($0)`" }.joined(separator: ", "))",
-      at: span, hint: ModuleLibrary.vendorModules.contains(name) ? ModuleLibrary.vendorAdvice : nil)
+      at: span, hint: VendorModules.advice(for: name, session.catalog))
   }
 
   /// Whether a word is the name of a plug-in, or of an entry of the search directories. Case does not count.
@@ -212,11 +212,6 @@ package final class ModuleLibrary {
     return names.contains { $0.prefix { $0 != "." && $0 != ":" }.lowercased() == word.lowercased() }
   }
 
-  /// Modules of DolphinDB that scripts use without having a copy.
-  private static let vendorModules = ["ops", "ta", "mytt", "wq101alpha", "gtja191Alpha"]
-  private static let vendorAdvice =
-    "copy it there from https://github.com/dolphindb/DolphinDBModules, or name a clone of that with `--module-dir`"
-
   /// Modules that use each other would multiply their errors without a limit.
   private static let errorsMax = 100
   private static let textEnding = ".dos"
@@ -225,18 +220,15 @@ package final class ModuleLibrary {
 
   /// The first file of a module in the search directories; in one directory the first of these endings counts.
   private func file(_ path: [String], _ endings: [String], _ disk: any Disk) throws -> String? {
-    try candidates(path, endings).first { try disk.exists($0) }
+    try candidates(path, endings, disk).first { try disk.exists($0) }
   }
 
-  /// The paths that a module's file may have. After `ta.dos` in all directories comes `ta/src/ta.dos`, the layout of
+  /// The paths that a module's file may have: `ta.dos` in all directories, and then its places in a clone of
   /// DolphinDB's repository of modules.
-  private func candidates(_ path: [String], _ endings: [String]) -> [String] {
-    var paths: [String] = []
-    for words in [path, path.prefix(1) + ["src"] + path] {
-      let name: String = words.joined(separator: "/")
-      for directory in directories { paths += endings.map { FilePath.join(directory, name + $0) } }
-    }
-    return paths
+  private func candidates(_ path: [String], _ endings: [String], _ disk: any Disk) throws -> [String] {
+    let plain: [String] = directories.map { FilePath.join($0, path.joined(separator: "/")) }
+    let cloned: [String] = try directories.flatMap { try VendorModules.stems(of: path, inClone: $0, on: disk) }
+    return (plain + cloned).flatMap { stem in endings.map { stem + $0 } }
   }
 
   /// Writes a module's file as a `.dom` file beside it.
