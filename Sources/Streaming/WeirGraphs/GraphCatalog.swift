@@ -5,7 +5,7 @@ import WeirTables
 /// The built-in functions of stream graphs.
 package enum GraphCatalog {
   package static var `extension`: LanguageExtension {
-    let hooks: GraphHooks = GraphHooks { name in
+    let hooks: GraphHooks = GraphHooks(unbuiltMethods: StepMethod.unbuilt) { name in
       GraphMethods.names.contains(name)
     } table: { catalog, name, session in
       let fullName: String = GraphSchema.table.name(name, in: catalog)

@@ -68,7 +68,7 @@ package struct CommandOption: Sendable {
         + "them as warnings"),
     CommandOption(
       kind: .strict, names: ["--strict"], operand: .none,
-      summary: "make --check fail on unknown names, wrong calls and the warnings of --portable"),
+      summary: "make --check fail on unknown names, missing functions, wrong calls and the warnings of --portable"),
     CommandOption(
       kind: .warningsAsErrors, names: ["--warnings-as-errors"], operand: .none,
       summary: "make errors of hints, and of notes about changed values"),

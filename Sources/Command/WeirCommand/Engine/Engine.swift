@@ -177,6 +177,8 @@ package struct CheckFinding: Sendable {
   package var failure: ScriptFailure
   /// Whether the settings turn this warning into an error.
   package var isFatal: Bool
+  /// The function or plug-in that Weir lacks, if the finding is about one.
+  var missingFeature: String?
 
   package init(_ severity: Severity, _ failure: ScriptFailure, isFatal: Bool = false) {
     self.isFatal = isFatal

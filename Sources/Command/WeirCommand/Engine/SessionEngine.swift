@@ -277,19 +277,26 @@ final class SessionEngine: Engine, @unchecked Sendable {
     }
     let analysis = session.analyze(unit.text, name: unit.name)
     let all = analysis.findings + (options.isPortable ? analysis.portabilityWarnings : [])
-    var findings = analysis.source.unexpected(all, \.error).map { finding -> (CheckFinding.Severity, ScriptError) in
+    typealias Finding = (severity: CheckFinding.Severity, error: ScriptError, feature: String?)
+    let gaps = analysis.gaps
+    var findings = all.map { finding -> Finding in
+      let feature = gaps.first { $0.span == finding.error.span && finding.error.cause == .notBuilt }?.title
       switch finding.severity {
-      case .error: (.error, finding.error)
-      case .note: (.note, finding.error)
-      case .warning: (.warning, finding.error)
+      case .error: return (.error, finding.error, nil)
+      case .note: return (.note, finding.error, feature)
+      case .warning: return (.warning, finding.error, nil)
       }
     }
-    findings += analysis.hints().map { (.hint, $0.error) }
-    return findings.sorted { $0.1.span.start < $1.1.span.start }.map { severity, error in
-      CheckFinding(
+    let hints = analysis.hints().map { hint -> Finding in (.hint, hint.error, nil) }
+    findings += IndirectGaps(in: session).find(in: analysis).map { gap -> Finding in (.note, gap.error, gap.title) }
+    findings = analysis.source.unexpected(findings, \.error) + hints
+    return findings.sorted { $0.error.span.start < $1.error.span.start }.map { severity, error, feature in
+      var finding = CheckFinding(
         severity, failure(error, in: unit, severity: severity == .error ? nil : severity.rawValue),
         isFatal: severity == .warning && session.failsOnWarnings
           && (error.cause == .warning || error.kind == .unsupported))
+      finding.missingFeature = feature
+      return finding
     }
   }
 }

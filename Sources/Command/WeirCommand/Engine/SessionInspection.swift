@@ -28,6 +28,7 @@ struct SessionInspection: Inspection {
       let qualified = session.function(named: name).flatMap { $0.name.hasSuffix("::" + name) ? $0.name : nil }
       let all = functions()
       return all.first { $0.name == qualified } ?? all.first { $0.name == name }
+        ?? session.catalog.unbuiltFunction(named: name).map(Self.entry)
     }
     let (source, span) = (function.definition.source, function.definition.span)
     var entry = FunctionEntry(
@@ -63,9 +64,12 @@ struct SessionInspection: Inspection {
 
   /// Documented functions that scripts may name and not call.
   private func unbuilt() -> [FunctionEntry] {
-    session.catalog.unbuilt.all.compactMap(session.catalog.unbuilt.function).map {
-      FunctionEntry(name: $0.name, signature: "\($0.name)(…)", summary: "(\($0.explanation))", isBuiltIn: true)
-    }
+    session.catalog.unbuilt.all.compactMap(session.catalog.unbuilt.function).map(Self.entry)
+  }
+
+  private static func entry(_ function: UnbuiltFunction) -> FunctionEntry {
+    FunctionEntry(
+      name: function.name, signature: "\(function.name)(…)", summary: "(\(function.explanation))", isBuiltIn: true)
   }
 
   static func signature(_ name: String, _ function: Function) -> String {

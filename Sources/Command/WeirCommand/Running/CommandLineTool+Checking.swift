@@ -11,6 +11,7 @@ extension CommandLineTool {
     var status = ExitCode.success
     let records = JSONOutput(streams.output)
     let engine = engine(of: sources.first)
+    var summary = CheckSummary()
     func check(_ source: ScriptSource, in folder: String?) {
       do throws(ScriptReadError) {
         let unit = try reader.read(source)
@@ -20,6 +21,7 @@ extension CommandLineTool {
         for finding in findings {
           if format == .json { records.report(finding, in: source.name) } else { streams.report(finding.failure) }
         }
+        summary.add(source.name, findings)
         if status == .success, findings.contains(where: fails) { status = .scriptError }
       } catch { refuse("\(error)") }
     }
@@ -39,6 +41,7 @@ extension CommandLineTool {
         for file in files { check(.file(file), in: folder) }
       } catch { refuse("\(error)") }
     }
+    if format != .json, let text = summary.text { streams.report(text) }
     return status
   }
 

@@ -70,7 +70,7 @@ extension StandardCatalog {
         throw KernelError.type("help takes a function or its name, not \(ValueDescription.short(call[0]))")
       }
       let catalog = call.session.catalog
-      if let unbuilt = catalog.unbuilt.function(name) { return .string("\(name)\n\n(\(unbuilt.explanation))") }
+      if let unbuilt = catalog.unbuiltFunction(named: name) { return .string("\(name)\n\n(\(unbuilt.explanation))") }
       guard let function = catalog.function(name) else {
         throw KernelError(.name, "there is no built-in function `\(name)`")
       }

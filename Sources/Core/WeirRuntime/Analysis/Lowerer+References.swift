@@ -68,6 +68,9 @@ extension Lowerer {
       if let member = symbol(of: target, scope, nil, recorder)?.members.named(method.text), member.kind == .method {
         return recorder.record(member, at: span)
       }
+      if session.catalog.graphs?.unbuiltMethods.contains(method.text) == true, function(named: method.text) == nil {
+        noteGap(UnbuiltFunction(name: method.text, advice: nil), at: span, recorder)
+      }
       let callee = Expression(.name(method), span: span)
       observe(callee: callee, [Argument(value: target)] + arguments, scope, late, recorder)
     case .select(let query), .exists(let query), .quantified(_, let query): observe(query, scope, late, recorder)
@@ -85,6 +88,7 @@ extension Lowerer {
     guard case .name(let name) = callee.kind else { return }
     let symbol = resolve(name, scope, isCalled: true, recorder)
     refer(name, to: symbol, at: callee.span, scope, late, isCalled: true, recorder)
+    noteGap(loadedBy: symbol?.function, arguments, recorder)
     if late?.isScriptQuery == true, let script = symbol?.function as? ScriptFunction {
       checkReturn(of: script.definition, use: ReturnEvidence.strong, at: callee.span)
     }
@@ -95,6 +99,10 @@ extension Lowerer {
     _ name: Name, to symbol: ScriptSymbol?, at span: SourceSpan, _ scope: Scope, _ late: LateBinding?,
     isCalled: Bool = false, _ recorder: SymbolRecorder
   ) {
+    // In a query, a plain name that is not called may be a column.
+    if name.isQualified || (late == nil || isCalled) && !methodNames.contains(name.text) {
+      noteGap(symbol?.function, at: span, recorder)
+    }
     guard let word = recorder.location(of: name.text, endOf: span) else { return }
     if !name.modulePath.isEmpty { referToModule(of: name, in: span, recorder) }
     guard let symbol else {

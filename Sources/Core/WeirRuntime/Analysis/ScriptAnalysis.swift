@@ -52,7 +52,8 @@ package final class ScriptAnalysis {
       return AnalysisFinding(severity: isNote ? .note : .error, error: error.explained(in: session.sources))
     }
     let warnings = recorder.warnings.values.sorted { $0.span.end < $1.span.end }
-    let calls = recorder.wrongCalls.values.sorted { $0.span.end < $1.span.end }.map {
+    let failures: [ScriptError] = Array(recorder.wrongCalls.values) + recorder.gaps.values.map(\.error)
+    let calls = failures.sorted { $0.span.end < $1.span.end }.map {
       AnalysisFinding(severity: .note, error: $0)
     }
     findings = (errors + calls + warnings.map { AnalysisFinding(severity: .warning, error: $0) }).sorted {
@@ -74,6 +75,9 @@ package final class ScriptAnalysis {
 
   /// All references and definitions in the text, in no order.
   package var uses: some Collection<SymbolUse> { recorder.uses.values }
+
+  /// The functions and plug-ins that the text names and Weir lacks, in the order of their locations.
+  package var gaps: [MissingFeature] { recorder.gaps.values.sorted { $0.span.start < $1.span.start } }
 
   /// The arguments and forms of SQL in the text that DolphinDB does not have, in no order.
   package var ownForms: [SourceSpan: String] { recorder.ownForms.filter { $0.key.file == source.file } }

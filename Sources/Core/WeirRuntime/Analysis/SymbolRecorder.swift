@@ -33,6 +33,8 @@ package final class SymbolRecorder {
   private(set) var warnings: [SourceSpan: ScriptError] = [:]
   /// Calls whose arguments do not fit their function.
   var wrongCalls: [SourceSpan: ScriptError] = [:]
+  /// The functions and plug-ins that the text names and Weir lacks.
+  var gaps: [SourceSpan: MissingFeature] = [:]
   /// The calls before `over`, which have arguments of their own.
   var analyticCalls: Set<SourceSpan> = []
   /// The arguments and forms of SQL that only Weir has, each as a message names it.

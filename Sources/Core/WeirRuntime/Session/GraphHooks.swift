@@ -9,6 +9,8 @@ package struct GraphHooks: Sendable {
 
   /// Whether a `MethodReceiver` has a method of this name.
   let isMethod: @Sendable (String) -> Bool
+  /// The methods among those that raise an error, because they are not implemented.
+  let unbuiltMethods: Set<String>
   /// Opens a table; nil if there is none.
   let table: TableFinder
   /// Drops the graphs and tables of a catalog.
@@ -17,13 +19,14 @@ package struct GraphHooks: Sendable {
   package let dropTable: @Sendable (String, SessionContext) throws -> Bool
 
   package init(
-    isMethod: @escaping @Sendable (String) -> Bool, table: @escaping TableFinder,
+    unbuiltMethods: Set<String>, isMethod: @escaping @Sendable (String) -> Bool, table: @escaping TableFinder,
     dropCatalog: @escaping @Sendable (String, SessionContext) throws -> Void,
     dropTable: @escaping @Sendable (String, SessionContext) throws -> Bool
   ) {
     self.dropTable = dropTable
     self.dropCatalog = dropCatalog
     self.isMethod = isMethod
+    self.unbuiltMethods = unbuiltMethods
     self.table = table
   }
 

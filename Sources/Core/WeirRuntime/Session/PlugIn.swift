@@ -37,6 +37,13 @@ package struct PlugIn: Sendable {
 }
 
 extension FunctionCatalog {
+  /// A documented function that Weir lacks, such as `addNode` or `xgboost::train`.
+  package func unbuiltFunction(named name: String) -> UnbuiltFunction? {
+    let words = name.split(separator: ":")
+    guard words.count == 2, function(name) == nil else { return unbuilt.function(name) }
+    return unbuiltFunction(String(words[1]), ofPlugIn: String(words[0]))
+  }
+
   /// A function of a plug-in that has no declaration; nil where no plug-in has the module's name.
   func unbuiltFunction(_ name: String, ofPlugIn module: String) -> UnbuiltFunction? {
     plugIns.first { $0.name.lowercased() == module.lowercased() }?.unbuiltFunction(name, of: module)
