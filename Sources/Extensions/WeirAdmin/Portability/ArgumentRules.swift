@@ -12,7 +12,7 @@ enum ArgumentRules {
     case "table", "streamTable", "mvccTable": return { try columns($0) }
     case "arrayVector": return { try arrays($0, from: 1) }
     case "fixedLengthArrayVector": return { try arrays($0, from: 0) }
-    case "append!", "tableInsert", "upsert!", "tableUpsert": return { try partitionNames($0) }
+    case "append!", "tableInsert", "upsert!", "tableUpsert": return { try storedStrings($0) }
     case "rename!", "replaceColumn!", "dropColumns!": return { try changedColumns($0) }
     case "createPartitionedTable", "createDimensionTable": return { try definition($0) }
     case "dropPartition": return { try droppedPartitions($0) }
@@ -92,14 +92,14 @@ enum ArgumentRules {
 
   // MARK: Tables on disk
 
-  private static func partitionNames(_ call: borrowing Call) throws {
+  private static func storedStrings(_ call: borrowing Call) throws {
     guard let table = call[0].databaseTable, let rows = call[1].table?.snapshot,
       let distinct = call.session.catalog.function("distinct")
     else { return }
-    for index in try table.valuePartitionColumns() where index < rows.columns.count {
+    for (index, check) in try table.stringChecks() where index < rows.columns.count {
       guard rows.columns[index].type.isLiteral else { continue }
       let values = try FunctionCall.apply(distinct, call.session, .vector(rows.columns[index]))
-      for text in try values.texts() ?? [] { try DatabaseTable.checkPartitionName(text) }
+      for text in try values.texts() ?? [] { try check(text) }
     }
   }
 

@@ -63,8 +63,23 @@ extension DatabaseTable {
     }
   }
 
+  /// The columns whose strings a server limits, each with the check of one string.
+  func stringChecks() throws -> [(column: Int, check: (String) throws -> Void)] {
+    let columns = try columnShape().columns
+    var checks: [(column: Int, check: (String) throws -> Void)] = []
+    for column in try valuePartitionColumns() { checks.append((column, Self.checkPartitionName)) }
+    for column in columns.indices where columns[column].type == .symbol { checks.append((column, Self.checkSymbol)) }
+    return checks
+  }
+
+  /// - Source: DolphinDB documentation, data types.
+  private static func checkSymbol(_ text: String) throws {
+    guard text.utf8.count > 255 else { return }
+    throw refusal("symbol-length", "a stored SYMBOL has at most 255 bytes, and this one has \(text.utf8.count)")
+  }
+
   /// The indices of the string columns whose values name partitions.
-  func valuePartitionColumns() throws -> [Int] {
+  private func valuePartitionColumns() throws -> [Int] {
     let (shape, definition) = (try columnShape(), definition)
     return zip(database.levels, zip(definition.partitionColumns, definition.partitionFunctions)).compactMap {
       guard $0.scheme.kind == .value, $0.scheme.type.isLiteral, $1.1 == nil else { return nil }
@@ -72,7 +87,7 @@ extension DatabaseTable {
     }
   }
 
-  static func checkPartitionName(_ text: String) throws {
+  private static func checkPartitionName(_ text: String) throws {
     guard text.utf8.contains(where: { $0 <= 32 || $0 == 127 }) else { return }
     throw refusal("S01018", "a string that names a VALUE partition has no blanks and control characters")
   }
@@ -80,11 +95,11 @@ extension DatabaseTable {
   fileprivate func checkLiterals(of target: InsertStatement.Target) throws {
     guard case .values(let rows) = target.rows else { return }
     let shape = try columnShape()
-    for column in try valuePartitionColumns() {
+    for (column, check) in try stringChecks() {
       let named = target.columns.firstIndex { shape.columnIndex($0.text) == column }
       guard let index = target.columns.isEmpty ? column : named else { continue }
       for row in rows where index < row.count {
-        if case .constant(.string(let literal))? = row[index]?.kind { try Self.checkPartitionName(literal.text) }
+        if case .constant(.string(let literal))? = row[index]?.kind { try check(literal.text) }
       }
     }
   }
