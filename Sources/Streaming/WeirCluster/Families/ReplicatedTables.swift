@@ -6,7 +6,8 @@ import WeirTables
 extension ClusterCatalog {
   static let replicatedTables: [Builtin] = [
     Builtin(
-      "haStreamTable(raftGroup, table, tableName, [cacheLimit], [keyColumn], [retentionMinutes=1440], [cacheSize])",
+      "haStreamTable(raftGroup, table, tableName, [cacheLimit], [keyColumn], [retentionMinutes=1440], [preCache], "
+        + "[cacheSize])",
       sharesUnder: "tableName"
     ) { call in
       let definition = try tableDefinition(call)
@@ -66,6 +67,7 @@ extension ClusterCatalog {
     }
     definition.retentionMinutes = try call.int(5, default: definition.retentionMinutes)
     guard definition.retentionMinutes > 0 else { throw call.invalid(5, "must be greater than 0") }
+    guard try call.int(6, default: 1) > 0 else { throw call.invalid(6, "must be greater than 0") }
     return definition
   }
 }
