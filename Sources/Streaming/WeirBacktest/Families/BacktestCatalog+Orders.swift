@@ -6,32 +6,30 @@ import WeirTables
 // Functions that make and find orders.
 extension BacktestCatalog {
   static let orders: [Builtin] = [
-    function("submitOrder(engine, msg, [label=''], [orderType=0])") { backtest, call in
-      guard try call.int(3, default: 0) == 0 else {
-        throw KernelError.unsupported("\(call.name): an `orderType` other than 0 is not built")
-      }
+    function("submitOrder(engine, msg, [label=''], [orderType=0], [accountType])", account: 4) { backtest, call in
       let requests = try requests(call, of: backtest)
       var ids: [Int] = []
-      try backtest.changeOrders(in: call.session) { ids = requests.map(backtest.exchange.submit) }
+      try backtest.changeOrders(in: call.session) { ids = requests.map { backtest.exchange.submit($0).id } }
       guard call[1].table != nil else { return .long(ids[0]) }
       let vector = try Vector.empty(.long, capacity: ids.count)
       for id in ids { try vector.append(.long(id)) }
       return .vector(vector)
     },
-    function("cancelOrder(engine, [symbol], [orders], [label])") { backtest, call in
+    function("cancelOrder(engine, [symbol], [orders], [label], [assetType])", account: 4) { backtest, call in
       let orders = try selectedOrders(call, of: backtest.exchange)
-      try backtest.changeOrders(in: call.session) { orders.forEach(backtest.exchange.cancel) }
+      try backtest.changeOrders(in: call.session) { for order in orders { backtest.exchange.cancel(order) } }
       return .missing
     },
-    function("getOpenOrders(engine, [symbol], [orders], [label], [outputQueuePosition=false])") { backtest, call in
+    function("getOpenOrders(engine, [symbol], [orders], [label], [outputQueuePosition=false], [assetType])", account: 5) {
+      backtest, call in
       guard try !call.bool(4, default: false) else {
-        throw KernelError.unsupported("\(call.name): `outputQueuePosition` is not built: bars have no order book")
+        throw KernelError.unsupported("\(call.name): `outputQueuePosition` is not built")
       }
       let orders = try selectedOrders(call, of: backtest.exchange).filter(\.isOpen)
       return backtest.isOldForm
         ? try backtest.layouts.openOrder.table(orders) : backtest.layouts.openOrder.tuple(orders)
     },
-    function("setPosition(engine, symbol, qty, orderPrice, [lastPrice])") { backtest, call in
+    function("setPosition(engine, symbol, qty, orderPrice, [lastPrice], [assetType])", account: 5) { backtest, call in
       try setPosition(call, of: backtest)
       return .missing
     },
@@ -64,11 +62,10 @@ extension BacktestCatalog {
     if call.has(2), !call[2].isNull {
       let ids = try call.vectorOrScalar(2)
       return try (0..<ids.count).map { row in
-        let id = try ids.cell(at: row).asInt64()
-        guard id >= 1, id <= exchange.orders.count else {
+        guard let order = exchange.order(id: try ids.cell(at: row).asInt64()) else {
           throw call.invalid(2, "has \(ids.text(at: row)), which is no order")
         }
-        return exchange.orders[Int(id) - 1]
+        return order
       }
     }
     guard let label = try call.optionalText(3) else { return exchange.openOrders }
@@ -76,69 +73,23 @@ extension BacktestCatalog {
   }
 
   private static func requests(_ call: borrowing Call, of backtest: Backtester) throws -> [OrderRequest] {
-    let reader = OrderReader(backtest: backtest, label: try call.optionalText(2) ?? "")
-    if let tuple = call[1].tuple { return [try reader.request(count: tuple.count) { tuple.cell(at: $0) }] }
+    let (rules, algorithm) = (backtest.settings.rules, try call.int(3, default: 0))
+    guard [0, 5, 6].contains(algorithm) else {
+      throw KernelError.unsupported("\(call.name): the `orderType` \(algorithm) is not built: use 0, 5 or 6")
+    }
+    let label: String = try call.optionalText(2) ?? ""
+    func request(_ values: AnyVector) throws -> OrderRequest {
+      let layout: OrderReader = algorithm != 0 || values.count == 12 ? .full : rules.isFutures ? .futures : .stock
+      guard values.count == layout.count, values.cell(at: 0).stringValue?.isEmpty == false else {
+        throw KernelError.shape("an order is (symbol, \(layout.parts))")
+      }
+      var request: OrderRequest = try layout.request(values, rules)
+      request.label = label
+      if algorithm != 0 { request.exits = try layout.exits(values, of: request, closesAtMarket: algorithm == 6) }
+      return request
+    }
+    if let tuple = call[1].tuple { return [try request(tuple)] }
     guard let rows = call[1].table?.snapshot else { throw call.expected(1, "a tuple or a table") }
-    return try (0..<rows.rowCount).map { row in
-      try reader.request(count: rows.columns.count) { rows.columns[$0].cell(at: row) }
-    }
-  }
-}
-
-/// Reads the values of an order by their positions.
-private struct OrderReader {
-  let backtest: Backtester
-  let label: String
-
-  /// - Throws: `.shape`, `.type` and `.value` for values that are no order; `.unsupported` for other types of orders.
-  func request(count: Int, _ value: (Int) -> Cell) throws -> OrderRequest {
-    let isFutures = backtest.settings.rules.isFutures
-    guard count == (isFutures ? 9 : 6), let symbol = value(0).stringValue, !symbol.isEmpty else {
-      let parts =
-        isFutures
-        ? "exchange, time, type, price, stop price, quantity, direction, validity"
-        : "time, type, price, quantity, direction"
-      throw KernelError.shape("an order is (symbol, \(parts))")
-    }
-    let (time, quantity) = isFutures ? (2, 6) : (1, 4)
-    let type = try integer(value(time + 1), "type") ?? 5
-    guard type == 5 || type == 0 else {
-      throw KernelError.unsupported("orders of the type \(type) are not built: use 5 for a limit, or 0 for the market")
-    }
-    let code = try integer(value(quantity + 1), "direction") ?? 0
-    guard let direction = Direction(rawValue: Int(code)) else {
-      throw KernelError.value("the direction of an order must be 1, 2, 3 or 4; \(code) is not built")
-    }
-    guard let validity = OrderRequest.Validity(rawValue: isFutures ? Int(try integer(value(8), "validity") ?? 0) : 0)
-    else {
-      throw KernelError.value("the validity of an order must be 0, 1 or 2")
-    }
-    return OrderRequest(
-      symbol: symbol, exchange: isFutures ? value(1).text : "", time: try timestamp(value(time)), isMarket: type == 0,
-      price: try number(value(time + 2), "price") ?? 0, quantity: try integer(value(quantity), "quantity") ?? 0,
-      direction: direction, validity: validity, label: label)
-  }
-
-  /// Nil for null.
-  private func number(_ value: borrowing Cell, _ name: String) throws -> Double? {
-    guard !value.isNull, !value.isMissing else { return nil }
-    guard value.isScalar, value.elementType.isNumeric || value.elementType.isDecimal else {
-      throw KernelError.type("the \(name) of an order must be a number, got \(ValueDescription.short(value))")
-    }
-    return try value.asDouble()
-  }
-
-  /// A fraction is cut off.
-  private func integer(_ value: borrowing Cell, _ name: String) throws -> Int64? {
-    try number(value, name).map { Int64(max(-1e18, min($0, 1e18)) + ($0 > 0 ? 1e-6 : 0)) }
-  }
-
-  private func timestamp(_ value: borrowing Cell) throws -> Int64? {
-    guard !value.isNull, !value.isMissing else { return nil }
-    if let time = value.moment(.timestamp) { return time }
-    guard value.isScalar, value.elementType.hasDate else {
-      throw KernelError.type("the time of an order must be a TIMESTAMP, got \(ValueDescription.short(value))")
-    }
-    return try value.cast(to: .timestamp).rawInteger
+    return try (0..<rows.rowCount).map { try request(AnyVector.row($0, of: rows.columns)) }
   }
 }

@@ -9,8 +9,8 @@ extension BacktestCatalog {
     Builtin("Backtest::createBacktester(name, config, eventCallbacks, [jit=false], [securityReference])") { call in
       let given = try call.dictionary(2)
       let (names, values) = (try given.keys, try given.values)
-      var callbacks: [Strategy.Callback: Function] = [:]
-      for row in 0..<names.count { try add(values.cell(at: row), as: names.text(at: row), to: &callbacks) }
+      var callbacks = Callbacks()
+      for row in 0..<names.count { try callbacks.add(values.cell(at: row), as: names.text(at: row)) }
       return try create(call, callbacks, contracts: call.isGiven("securityReference") ? 4 : nil, isOldForm: false)
     },
     Builtin(
@@ -19,9 +19,9 @@ extension BacktestCatalog {
     ) { call in
       let first = call[2].function != nil ? 2 : 3
       guard first == 3 || call.count <= 10 else { throw call.expected(2, "a table") }
-      var callbacks: [Strategy.Callback: Function] = [:]
+      var callbacks = Callbacks()
       for index in first..<max(call.count, first) {
-        try add(call[index], as: call.parameterName(index - first + 3), to: &callbacks)
+        try callbacks.add(call[index], as: call.parameterName(index - first + 3))
       }
       return try create(
         call, callbacks, contracts: first == 3 && call.isGiven("securityReference") ? 2 : nil, isOldForm: true)
@@ -39,19 +39,28 @@ extension BacktestCatalog {
       return .dictionary(list)
     },
     function("appendQuotationMsg(engine, msg)") { backtest, call in
-      try backtest.append(try BarTable(try call.table(1).snapshot), in: call.session)
+      try backtest.append(try QuoteTable(try call.table(1).snapshot, backtest.settings.rules), in: call.session)
       return .missing
     },
     function("appendEndMarker(engine)") { backtest, call in
       try backtest.end(in: call.session)
       return .missing
     },
-    function("subscribeIndicator(engine, marketDataType, metrics)") { backtest, call in
-      let kind = try call.string(1)
-      guard kind == "kline" || kind == "ohlc" else {
-        throw KernelError.unsupported("\(call.name): indicators of '\(kind)' are not built: use \"kline\" or \"ohlc\"")
+    function("subscribeIndicator(engine, marketDataType, metrics, [contractType])", account: 3) { backtest, call in
+      let (kind, hasSnapshots) = (try call.string(1), backtest.settings.rules.hasSnapshots)
+      let barKinds: [String] = ["kline", "ohlc"] + (hasSnapshots ? ["snapshot_kline", "snapshot_ohlc"] : [])
+      let kinds: [String] =
+        (hasSnapshots ? ["snapshot"] : []) + (hasSnapshots && backtest.barBuilder == nil ? [] : barKinds)
+      guard kinds.contains(kind) else {
+        throw KernelError.unsupported(
+          "\(call.name): this backtest has no quotes of the kind '\(kind)': use \""
+            + kinds.joined(separator: "\" or \"") + "\"")
       }
-      try backtest.indicators.subscribe(try call.dictionary(2))
+      try (kind == "snapshot" ? backtest.snapshotIndicators : backtest.barIndicators).subscribe(try call.dictionary(2))
+      return .missing
+    },
+    function("setStockDividend(engine, stockDividend)") { backtest, call in
+      try setDividends(call[1], of: backtest)
       return .missing
     },
     function("setUniverse(engine, symbolList)") { backtest, call in
@@ -61,7 +70,7 @@ extension BacktestCatalog {
       backtest.hasUniverse = true
       return .missing
     },
-    function("setSecurityReference(engine, securityReferenceData)") { backtest, call in
+    function("setSecurityReference(engine, securityReferenceData, [assetType])", account: 2) { backtest, call in
       guard !backtest.hasStarted, backtest.exchange.account.instruments.isEmpty, backtest.exchange.orders.isEmpty else {
         throw KernelError.value("\(call.name) must be called before the first bar, order and position")
       }
@@ -70,25 +79,33 @@ extension BacktestCatalog {
     },
   ]
 
-  /// Callbacks of ticks and snapshots are accepted: bars never cause them.
-  private static func add(
-    _ value: borrowing Cell, as name: String, to callbacks: inout [Strategy.Callback: Function]
-  ) throws {
-    guard !value.isMissing, !value.isNull, !["onTick", "onSnapshot", "onTransaction"].contains(name) else { return }
-    guard name != "onTimer" else { throw KernelError.unsupported("the callback `onTimer` is not built") }
-    guard let callback = Strategy.Callback(rawValue: name) else {
-      let known = Strategy.Callback.allCases.map(\.rawValue).joined(separator: ", ")
-      throw KernelError(.name, "there is no callback `\(name)`; there are \(known)")
+  /// The functions of a strategy, by their names.
+  private struct Callbacks {
+    var functions = [Function?](repeating: nil, count: Strategy.Callback.names.count)
+    var timers: DictionaryObject?
+
+    /// Callbacks of ticks are accepted: bars and snapshots never cause them.
+    mutating func add(_ value: borrowing Cell, as name: String) throws {
+      guard !value.isMissing, !value.isNull, !["onTick", "onTransaction"].contains(name) else { return }
+      guard name != "onTimer" else {
+        timers = value.dictionary
+        guard timers == nil else { return }
+        throw KernelError.type("the callback `onTimer` must be a dictionary, got \(ValueDescription.short(value))")
+      }
+      guard let index = Strategy.Callback.names.firstIndex(of: name) else {
+        let known = Strategy.Callback.names.joined(separator: ", ")
+        throw KernelError(.name, "there is no callback `\(name)`; there are \(known), onTimer")
+      }
+      guard let function = value.function else {
+        throw KernelError.type("the callback `\(name)` must be a function, got \(ValueDescription.short(value))")
+      }
+      functions[index] = function
     }
-    guard let function = value.function else {
-      throw KernelError.type("the callback `\(name)` must be a function, got \(ValueDescription.short(value))")
-    }
-    callbacks[callback] = function
   }
 
   /// An error of `initialize` leaves no backtest.
   private static func create(
-    _ call: borrowing Call, _ callbacks: [Strategy.Callback: Function], contracts: Int?, isOldForm: Bool
+    _ call: borrowing Call, _ callbacks: Callbacks, contracts: Int?, isOldForm: Bool
   ) throws -> Cell {
     guard let name = try call.optionalText(0) else { throw call.invalid(0, "must not be empty") }
     let settings = try BacktestSettings(try call.dictionary(1))
@@ -96,10 +113,15 @@ extension BacktestCatalog {
       throw KernelError.arguments("\(call.name): futures need `securityReference`")
     }
     let board = BacktestBoard.of(call.session)
+    let timers = try Timers(callbacks.timers, isDaily: settings.rules.isDaily)
+    let strategy = try Strategy(callbacks.functions + timers.functions, of: call.session)
     let backtest = try Backtester(
-      id: board.nextID(), name: name, settings, try Strategy(callbacks, of: call.session), isOldForm: isOldForm,
-      user: call.session.user)
+      id: board.nextID(), name: name, settings, strategy, timers, isOldForm: isOldForm, user: call.session.user)
     if let contracts { try setContracts(try call.table(contracts).snapshot, of: backtest) }
+    if let rows = settings.openingPositions { try setOpeningPositions(rows, of: backtest.exchange) }
+    if let dividends = try ConfigReader(try call.dictionary(1)).value("stockDividend") {
+      try setDividends(dividends, of: backtest)
+    }
     try backtest.lock.hold {
       try board.add(backtest)
       do { try backtest.initialize(in: call.session) } catch {
@@ -110,15 +132,52 @@ extension BacktestCatalog {
     return .long(backtest.id)
   }
 
+  private static func setOpeningPositions(_ rows: TableSnapshot, of exchange: Exchange) throws {
+    guard !exchange.rules.isFutures else {
+      throw KernelError.unsupported("`setLastDayPosition` is for stocks: use `Backtest::setPosition` for futures")
+    }
+    let symbols: Vector = rows.columns[try rows.requiredColumn("symbol")]
+    let numbers = try ["longPosition", "costPrice", "closePrice"].map { try DoubleColumn($0, in: rows, isRequired: true) }
+    for row in 0..<rows.rowCount where numbers[0][row] != 0 {
+      let (instrument, quantity) = (exchange.instrument(symbols.text(at: row)), numbers[0][row].wholeQuantity)
+      guard quantity > 0, instrument.long.quantity + quantity <= OrderRequest.quantityMax, numbers[1][row] >= 0,
+        numbers[2][row] > 0
+      else {
+        throw KernelError.value(
+          "row \(row) of `setLastDayPosition` needs a positive `longPosition` and `closePrice`, and no negative "
+            + "`costPrice`")
+      }
+      exchange.account.endow(instrument, quantity: quantity, cost: numbers[1][row], close: numbers[2][row])
+    }
+  }
+
+  /// - Parameter given: a table, or a dictionary with one under `stocks`.
+  private static func setDividends(_ given: borrowing Cell, of backtest: Backtester) throws {
+    var rows: TableSnapshot? = given.table?.snapshot
+    if let kinds = try given.dictionary.map(ConfigReader.init) {
+      guard try kinds.table("convertibleBonds") == nil else {
+        throw KernelError.unsupported("the coupons of `convertibleBonds` are not built")
+      }
+      try kinds.require(["stocks"])
+      guard let stocks = try kinds.table("stocks") else { return }
+      rows = stocks
+    }
+    guard let rows else { throw KernelError.type("`stockDividend` must be a table, got \(ValueDescription.short(given))") }
+    guard rows.rowCount == 0 || !backtest.settings.rules.isFutures else {
+      throw KernelError.value("futures have no `stockDividend`")
+    }
+    let firstDay: Int64 = backtest.hasStarted ? backtest.exchange.day + 1 : backtest.settings.startDay
+    try backtest.corporateActions.replace(with: rows, from: firstDay)
+  }
+
   private static func setContracts(_ rows: TableSnapshot, of backtest: Backtester) throws {
     guard backtest.settings.rules.isFutures else { return }
-    let symbols = rows.columns[try BarTable.require("symbol", in: rows)]
-    let numbers = try ["multiplier", "marginRatio", "commission", "deliveryCommissionMode"].map { name in
-      _ = try BarTable.require(name, in: rows)
-      return try DoubleColumn(name, in: rows)
+    let symbols = rows.columns[try rows.requiredColumn("symbol")]
+    let numbers = try ["multiplier", "marginRatio", "commission", "deliveryCommissionMode"].map {
+      try DoubleColumn($0, in: rows, isRequired: true)
     }
     let deliveryPrices = try DoubleColumn("deliveryPrice", in: rows)
-    let lastDays = try rows.columnIndex("lastTradingDay").map { try rows.columns[$0].cast(to: .date) }
+    let lastDays = try DateColumn("lastTradingDay", in: rows)
     let contracts = try (0..<rows.rowCount).map { row in
       guard numbers[0][row] > 0, numbers[1][row] >= 0, numbers[2][row] >= 0, [1, 2].contains(numbers[3][row]) else {
         throw KernelError.value(
@@ -127,9 +186,7 @@ extension BacktestCatalog {
       }
       return Contract(
         multiplier: numbers[0][row], marginRatio: numbers[1][row], commission: numbers[2][row],
-        isCommissionPerLot: numbers[3][row] == 1,
-        lastTradingDay: lastDays.flatMap { $0.isNull(at: row) ? nil : $0.cell(at: row).moment(.date) },
-        deliveryPrice: deliveryPrices[row])
+        isCommissionPerLot: numbers[3][row] == 1, lastTradingDay: lastDays[row], deliveryPrice: deliveryPrices[row])
     }
     for (row, contract) in contracts.enumerated() {
       backtest.exchange.instrument(symbols.text(at: row)).contract = contract

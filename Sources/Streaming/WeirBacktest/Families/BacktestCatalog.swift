@@ -3,25 +3,30 @@ import WeirRuntime
 import WeirStreams
 import WeirTables
 
-/// The built-in functions of the module `Backtest`, for stocks and futures on bars.
+/// The built-in functions of the modules `Backtest` and `MatchingEngineSimulator`, for stocks and futures.
 ///
-/// - Source: DolphinDB documentation, the plug-in Backtest.
+/// - Source: DolphinDB documentation, the plug-ins of these names.
 package enum BacktestCatalog {
   package static var `extension`: LanguageExtension {
-    let advice: String = "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
-    return Extension(
+    Extension(
       topics: [FunctionTopic("Backtests", declarations.callable(by: .jobOwners))],
-      hooks: [.plugIns([PlugIn("Backtest", advice: advice), PlugIn("MatchingEngineSimulator", advice: advice)])])
+      hooks: [.plugIns([PlugIn("Backtest"), PlugIn("MatchingEngineSimulator")])])
   }
 
-  package static let declarations: [Builtin] = runs + orders + results
+  package static let declarations: [Builtin] = runs + orders + results + simulator
 
   /// A function whose first argument is a backtest, which `body` gets under its lock.
+  /// - Parameter account: the index of the argument that names the kind of account.
+  @inline(never)
   static func function(
-    _ signature: String, body: @escaping @Sendable (Backtester, borrowing Call) throws -> Cell
+    _ signature: String, account: Int? = nil, body: @escaping @Sendable (Backtester, borrowing Call) throws -> Cell
   ) -> Builtin {
     Builtin("Backtest::" + signature) { call in
       let backtest = try call.backtest()
+      if let account, let kind = try call.optionalText(account) {
+        let kinds: [String] = backtest.settings.rules.isFutures ? ["futures", "future"] : ["stock", "stocks"]
+        guard kinds.contains(kind) else { throw call.invalid(account, "must be \"\(kinds[0])\", the only account") }
+      }
       if backtest.lock.isHeldByThisTask { return try body(backtest, call) }
       return try backtest.lock.value { try body(backtest, call) }
     }
@@ -32,6 +37,12 @@ extension Call {
   /// The backtest of the first argument: its handle or its name.
   /// - Throws: `.name` for an unknown one; for one of another user, the error of functions for administrators.
   func backtest() throws -> Backtester {
+    // Callbacks ask for their own backtest at each quote.
+    if let own = Backtester.ofTask.value, !self[0].isHeap, self[0].elementType == .long, self[0].rawInteger == own.id,
+      own.binding?.session === session
+    {
+      return own
+    }
     let board = BacktestBoard.of(session)
     let found: Backtester?
     if let name = self[0].stringValue {

@@ -1,25 +1,29 @@
 import WeirHost
 import WeirTables
 
-/// Accepts orders, matches them with bars, and books their fills. It runs no script, so each of its steps leaves the
-/// account consistent.
+/// Accepts orders, matches them with bars or snapshots, and books their fills. It runs no script, so each of its steps
+/// leaves the account consistent.
 ///
-///     exchange.begin(step: bar.time, day: bar.day)
-///     exchange.take(bar, of: exchange.instrument("A"))
-///     let id = exchange.submit(request)
+///     exchange.begin(step: quotes.time(at: 0), day: quotes.day(at: 0))
+///     exchange.take(row: 0, of: quotes, for: exchange.instrument("A"))
+///     let order = exchange.submit(request)
 ///     exchange.matchNewOrders()
 final class Exchange {
   let rules: MarketRules
-  var account: TradingAccount
+  let account: TradingAccount
   /// The time of the present step, and its trading day; null before the first step.
   private(set) var time = Int64.null
   private(set) var day = Int64.null
   /// In the order of their first mention.
   private(set) var instruments: [Instrument] = []
   private var instrumentsBySymbol: [ByteKey: Instrument] = [:]
-  /// All orders; the id is the index plus one.
+  /// All orders, with ids from `firstID` on.
   private(set) var orders: [Order] = []
-  private(set) var changes: [OrderChange] = []
+  private let firstID: Int
+  /// The simulator removes those that it has written.
+  var changes: [OrderChange] = []
+  /// With a common clock: the books that have orders in transit.
+  var busyBooks: [Book] = []
   /// The choices that fills have depended on, in the order of their first use.
   private(set) var choices: [OpenChoice] = []
   /// The open orders, oldest first, among some that have ended.
@@ -30,8 +34,9 @@ final class Exchange {
   /// Whether orders may still meet the bars of `day`.
   private(set) var isDayOpen = false
 
-  init(_ rules: MarketRules) {
+  init(_ rules: MarketRules, firstID: Int = 1) {
     self.rules = rules
+    self.firstID = firstID
     account = TradingAccount(rules)
   }
 
@@ -39,13 +44,16 @@ final class Exchange {
 
   func instrument(_ symbol: String) -> Instrument {
     if let known = knownInstrument(symbol) { return known }
-    let made = Instrument(symbol, contract: rules.isFutures ? nil : Contract())
+    let made = Instrument(symbol, rules)
     instruments.append(made)
     instrumentsBySymbol[ByteKey(symbol)] = made
     return made
   }
 
   func note(_ choice: OpenChoice) { if !choices.contains(choice) { choices.append(choice) } }
+
+  var nextID: Int { firstID + orders.count }
+  func order(id: Int64) -> Order? { id >= firstID && id < nextID ? orders[Int(id) - firstID] : nil }
 
   /// Oldest first.
   var openOrders: [Order] {
@@ -67,24 +75,36 @@ final class Exchange {
     instrument.limits = PriceLimits(day: bar.day, upper: bar.upperLimit, lower: bar.lowerLimit)
   }
 
-  /// Makes `bar` the present one of an instrument, and lets the waiting orders meet it.
-  func take(_ bar: Bar, of instrument: Instrument) {
+  /// Makes a row of quotes the present bar or snapshot of an instrument, and lets the waiting orders meet it.
+  func take(row: Int, of quotes: QuoteTable, for instrument: Instrument) {
+    let bar: Bar = quotes.bar(at: row)
     if bar.time != instrument.bar.time { instrument.takenVolume = 0 }
     instrument.bar = bar
     takeLimits(of: bar, for: instrument)
     instrument.lastPrice = bar.close.orPrice(instrument.lastPrice)
-    for order in instrument.openOrders { meetBar(order) }
+    if !instrument.brackets.isEmpty { expireBrackets(of: instrument) }
+    if let columns = quotes.books {
+      instrument.book.show(row: row, of: columns, at: bar.time)
+      meetSnapshot(of: instrument)
+    } else {
+      for order in instrument.openOrders { meetBar(order) }
+    }
+    if !instrument.brackets.isEmpty { triggerExits(of: instrument) }
   }
 
-  /// Lets the orders that a callback has made meet the present bars, as far as the matching mode allows it.
+  /// Lets the orders that a callback has made meet the present quotes, as far as the rules allow it.
   func matchNewOrders() {
     guard !newOrders.isEmpty else { return }
     let orders = newOrders
     newOrders = []
-    for order in orders where order.isOpen && isDayOpen && order.instrument.bar.day == day {
-      let before = order.filled.quantity
-      meetBar(order)
-      if rules.isDaily, rules.mode == .later, order.filled.quantity > before { note(.sameDay) }
+    for order in orders where order.isOpen {
+      if rules.hasSnapshots {
+        dispatch(order)
+      } else if isDayOpen, order.instrument.bar.day == day {
+        let before = order.filled.quantity
+        meetBar(order)
+        if rules.isDaily, rules.mode == .later, order.filled.quantity > before { note(.sameDay) }
+      }
     }
   }
 
@@ -92,6 +112,7 @@ final class Exchange {
   func endDay() {
     isDayOpen = false
     for order in openOrders { end(order, as: .lapsed) }
+    if rules.hasSnapshots { clearBooks() }
     guard rules.isFutures else { return }
     for instrument in account.instruments where instrument.isHeld {
       if instrument.bar.day == day { instrument.lastPrice = instrument.bar.settlement.orPrice(instrument.lastPrice) }
@@ -100,10 +121,18 @@ final class Exchange {
     }
   }
 
+  /// Forgets the snapshots of a day, and the cancellations of orders that have ended.
+  func clearBooks() {
+    for instrument in instruments {
+      instrument.book.clear()
+      instrument.book.inTransit.removeAll { !$0.isOpen }
+    }
+  }
+
   /// Makes the present positions those of the last day.
   func rollPositions() {
     for instrument in account.instruments {
-      instrument.long.lastDayQuantity = instrument.long.quantity
+      instrument.long.lastDayQuantity = instrument.long.listed
       instrument.short.lastDayQuantity = instrument.short.quantity
       instrument.lastDayProfit = instrument.profit
       for index in instrument.today.indices { instrument.today[index] = Turnover() }
@@ -126,78 +155,119 @@ final class Exchange {
       order.limit = price
       open(order, cost: 0)
       deliveries.insert(changes.count)
-      fill(order, quantity, at: price, time: time, fee: 0)
+      fill(order, quantity, at: price, time: time, fee: 0, isPassive: false)
     }
   }
 
   // MARK: Orders
 
-  /// - Returns: the id of the order, also of a refused one.
-  func submit(_ request: OrderRequest) -> Int {
+  /// - Parameter reason: why the caller refuses the order; nil where only the exchange decides.
+  /// - Returns: the order, also a refused one.
+  func submit(_ request: OrderRequest, refusal reason: String? = nil) -> Order {
     let order = makeOrder(request)
     let instrument = order.instrument
     // After the close, only mode 3 still fills on this day.
     let isForToday = instrument.limits.day == day && (isDayOpen || rules.mode == .immediate)
     let limits = isForToday ? instrument.limits : PriceLimits()
-    let bound = request.direction.isBuy ? limits.upper : limits.lower
-    order.limit = !request.isMarket ? request.price : bound != 0 ? bound : nil
-    let price = order.limit ?? instrument.lastPrice.orPrice(request.price)
+    order.limit = limits.limit(of: request)
+    var price = order.limit ?? instrument.lastPrice.orPrice(request.price)
+    let isQuoted: Bool = rules.hasSnapshots && rules.mode == .immediate && request.kind != .limit
+    if isQuoted {
+      let quote: Double = instrument.book.bestPrice(buying: !request.direction.isBuy).orPrice(instrument.lastPrice)
+      if quote != 0, order.accepts(quote) { price = quote }
+    }
     let cost = account.cost(instrument, request.direction, quantity: request.quantity, price: price)
-    let refusal = refusal(of: order, price: price, within: limits)
+    // An order for a book is checked against the limits when it arrives.
+    let refusal = reason ?? refusal(of: order, price: price, within: rules.matchesBooks ? PriceLimits() : limits)
     if let reason = refusal ?? (account.covers(cost) ? nil : "too little cash") {
       record(order, .refused, reason: reason)
-      return order.id
+      return order
     }
     open(order, cost: cost)
-    record(order, .accepted)
+    if request.exits != nil { instrument.brackets.append(order) }
+    if !rules.matchesBooks || rules.confirmsAtOnce { record(order, .accepted) }
     if rules.latencyMilliseconds > 0, rules.isDaily || rules.mode == .immediate { note(.ignoredLatency) }
     guard rules.mode == .immediate else {
       newOrders.append(order)
-      return order.id
+      return order
     }
-    if request.isMarket { note(.marketPrice) }
+    if request.kind != .limit { note(isQuoted ? .quotedPrice : .marketPrice) }
     let fee = account.fee(instrument, request.direction, quantity: request.quantity, price: price)
-    fill(order, request.quantity, at: price, time: order.time, fee: fee)
-    return order.id
+    fill(order, request.quantity, at: price, time: order.time, fee: fee, isPassive: false)
+    return order
+  }
+
+  /// Cancels an order, on snapshots after the latency.
+  /// - Parameter requested: the time of the request; nil for the present time.
+  func cancel(_ order: Order, at requested: Int64? = nil) {
+    guard order.isOpen, rules.matchesBooks else { return cancelNow(order) }
+    let sent: Int64 = max(requested ?? time, time)
+    if let requested, requested <= order.sendTime {
+      return record(order, .cancellationRefused, reason: "the cancellation is not later than the order")
+    }
+    guard order.instrument.venue.takesCancellations(at: sent) else {
+      return record(order, .cancellationRefused, reason: "a call auction takes no cancellations")
+    }
+    if rules.cancelsAtOnce || rules.latencyMilliseconds == 0 && sent == time { return cancelNow(order) }
+    order.cancelTime = min(order.cancelTime ?? sent, sent)
+    dispatch(order)
   }
 
   /// An order that has ended gets the status -2.
-  func cancel(_ order: Order) {
+  func cancelNow(_ order: Order) {
     if order.isOpen { end(order, as: .cancelled) } else { record(order, .cancellationRefused, reason: "not open") }
   }
 
   private func makeOrder(_ request: OrderRequest) -> Order {
-    let order = Order(id: orders.count + 1, request, instrument(request.symbol), time: max(request.time ?? time, time))
+    let order = Order(id: nextID, request, instrument(request.symbol), time: max(request.time ?? time, time))
     orders.append(order)
     return order
   }
 
   private func refusal(of order: Order, price: Double, within limits: PriceLimits) -> String? {
     let (request, instrument) = (order.request, order.instrument)
+    guard !request.symbol.isEmpty else { return "no symbol" }
     guard let contract = instrument.contract else { return "the symbol is not in `securityReference`" }
     if let last = contract.lastTradingDay, day > last { return "the contract has expired" }
     guard request.quantity > 0, request.quantity <= OrderRequest.quantityMax else { return "no valid quantity" }
-    guard price.isFinite, rules.isFutures ? price != 0 : price > 0 else { return "no valid price" }
-    let isTooHigh = limits.upper != 0 && price > limits.upper + Order.tolerance
-    let isTooLow = limits.lower != 0 && price < limits.lower - Order.tolerance
-    if isTooHigh || isTooLow { return "the price is beyond the day's limits" }
-    if !rules.isFutures, let reason = stockRefusal(of: request) { return reason }
-    let side = instrument[side: request.direction]
-    guard !request.direction.opens else {
-      return side.quantity > OrderRequest.quantityMax ? "the position is too large" : nil
+    // An account needs a price even for a market order, to reserve the cash.
+    if request.hasLimit || rules.hasAccount {
+      guard price.isFinite, rules.isFutures ? price != 0 : price > 0 else { return "no valid price" }
     }
-    let locked = rules.restrictsSameDaySales && !rules.isFutures ? instrument.turnover(buying: true).quantity : 0
-    return request.quantity > side.quantity - side.offered - locked ? "more than the position that can be closed" : nil
+    guard limits.contains(price) else { return PriceLimits.refusal }
+    if !rules.isFutures, let reason = stockRefusal(of: order) { return reason }
+    guard rules.hasAccount else { return nil }
+    guard !request.direction.opens else {
+      return instrument[side: request.direction].quantity > OrderRequest.quantityMax ? "the position is too large" : nil
+    }
+    let closable: Int64 = closableQuantity(of: instrument, request.direction)
+    return request.quantity > closable ? "more than the position that can be closed" : nil
   }
 
-  private func stockRefusal(of request: OrderRequest) -> String? {
-    guard request.direction.isLong else {
+  /// The part of the side of a direction that is listed, and that no open order is closing.
+  func closableQuantity(of instrument: Instrument, _ direction: Direction) -> Int64 {
+    let side = instrument[side: direction]
+    let locked = rules.restrictsSameDaySales && !rules.isFutures ? instrument.turnover(buying: true).quantity : 0
+    return side.listed - side.offered - locked
+  }
+
+  private func stockRefusal(of order: Order) -> String? {
+    let (request, instrument) = (order.request, order.instrument)
+    guard request.direction.isLong || !rules.hasAccount else {
       note(.shortStocks)
       return "stocks cannot be sold short"
     }
-    guard request.direction.opens else { return nil }
-    if request.symbol.utf8.starts(with: "68".utf8) { return request.quantity < 200 ? "fewer than 200 shares" : nil }
-    return request.quantity % 100 != 0 ? "no multiple of 100 shares" : nil
+    // An order of `afterTrading` is for the next day.
+    if rules.matchesBooks, isDayOpen || !rules.hasAccount, !instrument.venue.takesOrders(at: order.time) {
+      return "the exchange is closed"
+    }
+    guard request.direction.isBuy else { return nil }
+    guard instrument.lotSize == 1 else {
+      return request.quantity % instrument.lotSize != 0 ? "no multiple of \(instrument.lotSize) shares" : nil
+    }
+    let most: Int64 = request.kind == .limit ? 100_000 : 50_000
+    if rules.matchesBooks, request.quantity > most { return "more than \(most) shares" }
+    return request.quantity < 200 ? "fewer than 200 shares" : nil
   }
 
   private func open(_ order: Order, cost: Double) {
@@ -221,91 +291,54 @@ final class Exchange {
 
   private func close(_ order: Order) {
     order.isOpen = false
-    if let index = order.instrument.openOrders.firstIndex(where: { $0 === order }) {
-      order.instrument.openOrders.remove(at: index)
-    }
+    order.instrument.openOrders.remove(order)
+    if order.hasArrived { order.instrument.book.remove(order) }
     openCount -= 1
     // Rounding errors of the sum end with the last order.
     if openCount == 0 { account.frozen = 0 }
   }
 
-  private func end(_ order: Order, as status: OrderStatus) {
+  func end(_ order: Order, as status: OrderStatus, reason: String = "") {
     release(order.openQuantity, of: order)
     close(order)
-    record(order, status)
+    record(order, status, reason: reason)
   }
 
-  private func record(_ order: Order, _ status: OrderStatus, reason: String = "") {
+  @inline(never)
+  func record(_ order: Order, _ status: OrderStatus, reason: String = "") {
     changes.append(
       OrderChange(order: order, status: status, time: max(time, order.time), filledSoFar: order.filled, reason: reason))
   }
 
-  private func fill(_ order: Order, _ quantity: Int64, at price: Double, time: Int64, fee: Double) {
+  /// Fills a quantity that the market allows, unless the cash does not pay for it.
+  func fillIfPaid(_ order: Order, _ quantity: Int64, at price: Double, time: Int64, isPassive: Bool = false) -> Bool {
+    // Adjusted prices of stocks can be negative; a purchase would then bring cash.
+    guard rules.isFutures || price > 0 else { return false }
+    let cost = account.cost(order.instrument, order.direction, quantity: quantity, price: price)
+    let reserved = order.frozen * (Double(quantity) / Double(order.openQuantity))
+    guard cost <= reserved + 1e-6 || account.covers(cost, reserved: reserved) else {
+      note(.cashAtFill)
+      return false
+    }
+    let fee = account.fee(order.instrument, order.direction, quantity: quantity, price: price)
+    fill(order, quantity, at: price, time: max(time, order.time), fee: fee, isPassive: isPassive)
+    return true
+  }
+
+  private func fill(_ order: Order, _ quantity: Int64, at price: Double, time: Int64, fee: Double, isPassive: Bool) {
     let instrument = order.instrument
     let fill = Turnover(quantity: quantity, value: price * Double(quantity) * instrument.multiplier)
     release(quantity, of: order)
-    account.book(instrument, order.direction, quantity: quantity, price: price, fee: fee)
-    account.count(fill, instrument, order.direction)
+    if rules.hasAccount {
+      account.book(instrument, order.direction, quantity: quantity, price: price, fee: fee)
+      account.count(fill, instrument, order.direction)
+    }
     order.filled.quantity += quantity
     order.filled.value += fill.value
     if order.openQuantity == 0 { close(order) }
     changes.append(
       OrderChange(
         order: order, status: order.isOpen ? .partlyFilled : .filled, time: time, filledSoFar: order.filled, fill: fill,
-        price: price, fee: fee))
-  }
-
-  // MARK: Matching
-
-  private static let millisecondsPerDay: Int64 = 86_400_000
-
-  /// Fills what the present bar of the order's instrument allows.
-  private func meetBar(_ order: Order) {
-    let bar = order.instrument.bar
-    if rules.isDaily {
-      let dayOfBar = bar.time.flooredDivision(by: Exchange.millisecondsPerDay)
-      guard order.time.flooredDivision(by: Exchange.millisecondsPerDay) <= dayOfBar else { return }
-      trade(order, atFixedPrice: rules.mode == .later ? bar.close : bar.open)
-    } else {
-      guard bar.time >= order.time.clampedSum(rules.latencyMilliseconds) else { return }
-      if bar.time > order.time {
-        trade(order, withLater: bar)
-      } else if rules.mode == .present {
-        trade(order, atFixedPrice: bar.close)
-      } else {
-        return
-      }
-    }
-    if order.isOpen, order.request.validity != .day { end(order, as: .cancelled) }
-  }
-
-  private func trade(_ order: Order, atFixedPrice price: Double) {
-    guard price != 0 else { return }
-    if order.accepts(price) { trade(order, at: price) } else { note(.priceWithinLimit) }
-  }
-
-  private func trade(_ order: Order, withLater bar: Bar) {
-    let best = order.direction.isBuy ? bar.low : bar.high
-    guard best != 0, bar.open != 0, order.accepts(best) else { return }
-    let before = order.filled.quantity
-    trade(order, at: order.accepts(bar.open) ? bar.open : order.limit ?? bar.open)
-    if order.filled.quantity > before { note(.laterBarPrice) }
-  }
-
-  private func trade(_ order: Order, at price: Double) {
-    // Adjusted prices of stocks can be negative; a purchase would then bring cash.
-    guard rules.isFutures || price > 0 else { return }
-    let instrument = order.instrument
-    let share = (rules.volumeRatio * instrument.bar.volume + Order.tolerance).rounded(.down)
-    let room = Int64(max(0, min(share, 1e18))) - instrument.takenVolume
-    let quantity = min(order.openQuantity, room)
-    if quantity < order.openQuantity { note(.sharedVolume) }
-    guard quantity > 0, quantity == order.openQuantity || order.request.validity != .allOrNothing else { return }
-    let cost = account.cost(instrument, order.direction, quantity: quantity, price: price)
-    let reserved = order.frozen * (Double(quantity) / Double(order.openQuantity))
-    guard cost <= reserved + 1e-6 || account.covers(cost, reserved: reserved) else { return note(.cashAtFill) }
-    instrument.takenVolume += quantity
-    let fee = account.fee(instrument, order.direction, quantity: quantity, price: price)
-    fill(order, quantity, at: price, time: max(instrument.bar.time, order.time), fee: fee)
+        price: price, fee: fee, isPassive: isPassive))
   }
 }

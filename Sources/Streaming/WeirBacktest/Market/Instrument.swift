@@ -1,6 +1,6 @@
 import WeirTables
 
-/// The values of one bar that matching reads. A missing price is 0.
+/// The values of one bar that matching reads. A missing price is 0. The last price of a snapshot is its `close`.
 struct Bar {
   /// A TIMESTAMP.
   var time = Int64.min
@@ -21,6 +21,18 @@ struct PriceLimits {
   var day = Int64.min
   var upper = 0.0
   var lower = 0.0
+
+  static let refusal = "the price is beyond the day's limits"
+
+  func contains(_ price: Double) -> Bool {
+    (upper == 0 || price <= upper + Order.tolerance) && (lower == 0 || price >= lower - Order.tolerance)
+  }
+
+  /// The worst price of a fill: that of the order, or for a market order the day's bound, if there is one.
+  func limit(of request: OrderRequest) -> Double? {
+    let bound: Double = request.direction.isBuy ? upper : lower
+    return request.hasLimit ? request.price : bound != 0 ? bound : nil
+  }
 }
 
 /// The terms of a futures contract: a row of `securityReference`. The defaults are those of a stock.
@@ -43,6 +55,10 @@ struct Holding {
   var offered: Int64 = 0
   /// Without fees; 0 without a position.
   var averagePrice = 0.0
+  /// The part of `quantity` that a corporate action has granted, and that cannot be traded yet.
+  var unlisted: Int64 = 0
+
+  var listed: Int64 { quantity - unlisted }
 }
 
 /// The quantity and value of the fills of one direction on one day.
@@ -56,28 +72,46 @@ final class Instrument {
   let symbol: String
   /// Nil for a future that `securityReference` does not have.
   var contract: Contract?
+  let venue: Venue
+  /// The quantity of which a purchase is a multiple.
+  let lotSize: Int64
   var bar = Bar()
+  let book = Book()
   var limits = PriceLimits()
+  /// The limits of `setLimitPrice`, which replace those of the snapshots.
+  var fixedLimits: PriceLimits?
   /// The part of the volume of `bar` that fills have taken.
   var takenVolume: Int64 = 0
   /// The price at which the position is valued; 0 before the first bar or fill.
   var lastPrice = 0.0
-  var long = Holding()
-  var short = Holding()
+  var long = Holding() { didSet { positionValues = nil } }
+  var short = Holding() { didSet { positionValues = nil } }
   /// Today's fills by `Direction.index`.
-  var today = [Turnover](repeating: Turnover(), count: 4)
+  var today = [Turnover](repeating: Turnover(), count: 4) { didSet { positionValues = nil } }
+  /// The cached values of `getPosition`, which strategies call for each snapshot.
+  var positionValues: Vector?
+  /// The shares that the opening position has become without trades, with its dividends reinvested.
+  var openingShares = 0.0
   /// Realized profit less fees.
   var closedProfit = 0.0
   /// `profit` at the last close of a day.
   var lastDayProfit = 0.0
   /// Oldest first.
   var openOrders: [Order] = []
+  /// The orders with exits that may still have to close a position.
+  var brackets: [Order] = []
   var wasTraded = false
   var isInUniverse = false
+  /// Its index among the bars that a `BarBuilder` is forming.
+  var formingBar: Int?
 
-  init(_ symbol: String, contract: Contract?) {
+  init(_ symbol: String, _ rules: MarketRules) {
     self.symbol = symbol
-    self.contract = contract
+    contract = rules.isFutures && rules.hasAccount ? nil : Contract()
+    venue = rules.isFutures ? .other : rules.venue ?? Venue(ofStock: symbol)
+    // Shanghai's STAR market has the codes 68, and convertible bonds have 11 and 12.
+    let isBond: Bool = venue == .shanghai && symbol.hasPrefix("11") || venue == .shenzhen && symbol.hasPrefix("12")
+    lotSize = rules.isFutures || symbol.hasPrefix("68") ? 1 : isBond ? 10 : 100
   }
 
   var multiplier: Double { contract?.multiplier ?? 1 }
@@ -110,4 +144,7 @@ final class Instrument {
 extension Double {
   /// The price, or `fallback` for a missing one.
   func orPrice(_ fallback: Double) -> Double { self != 0 ? self : fallback }
+
+  /// The quantity rounded down, but for rounding errors, and within a range whose sums cannot overflow.
+  var wholeQuantity: Int64 { self > 0 ? Int64(min(self + 1e-6, 1e15)) : 0 }
 }

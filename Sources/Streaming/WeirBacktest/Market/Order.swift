@@ -1,3 +1,6 @@
+import WeirHost
+import WeirTables
+
 /// The raw values are those of scripts.
 enum Direction: Int, CaseIterable {
   case buyToOpen = 1, sellToOpen, sellToClose, buyToClose
@@ -20,6 +23,22 @@ struct OrderRequest {
     case day, allOrNothing, immediateOrCancel
   }
 
+  enum Kind {
+    case limit
+    /// A limit order at the day's bound: the market order on bars, and that of futures.
+    case bounded
+    /// Takes five levels, and the rest is cancelled.
+    case bestFive
+    /// Takes five levels, and the rest becomes a limit order at the price of the last fill.
+    case bestFiveThenLimit
+    /// A limit order at the best price of its own side, or at that of the opposite side.
+    case ownBest, oppositeBest
+    /// Takes all levels, and the rest is cancelled.
+    case sweep
+    /// Takes all levels if that fills it, and is cancelled otherwise.
+    case wholeSweep
+  }
+
   /// Keeps sums of quantities far from an overflow.
   static let quantityMax: Int64 = 1_000_000_000_000
 
@@ -27,19 +46,27 @@ struct OrderRequest {
   var exchange = ""
   /// A TIMESTAMP; nil for the present time.
   var time: Int64?
-  var isMarket = false
+  var kind = Kind.limit
+  /// Whether `price` limits the fills. A market order with a protective limit has one too.
+  var hasLimit = true
   var price: Double
   var quantity: Int64
   var direction: Direction
   var validity = Validity.day
   var label = ""
+  /// The id that the user of a simulator has given.
+  var userID = Int64.null
+  /// The local time at which a simulator has received it, and the time of the latest snapshot then.
+  var receipt: (local: Int64, market: Int64) = (.null, .null)
+  var exits: ExitPlan?
 }
 
 final class Order {
   /// From 1 on.
   let id: Int
   let request: OrderRequest
-  let instrument: Instrument
+  /// The exchange owns it. A strong reference would be a cycle while the order is open.
+  unowned let instrument: Instrument
   /// The later of the order's own time and the time at which it was made.
   let time: Int64
   /// The worst price of a fill; nil for a market order on a day without price limits.
@@ -48,6 +75,12 @@ final class Order {
   /// The cash that its open quantity has reserved.
   var frozen = 0.0
   var isOpen = false
+  /// Whether its latency has passed, and it has met a book.
+  var hasArrived = false
+  /// The quantity of the market's orders at its price that fill before it.
+  var queueAhead = 0.0
+  /// The time of a cancellation whose latency has not passed.
+  var cancelTime: Int64?
 
   init(id: Int, _ request: OrderRequest, _ instrument: Instrument, time: Int64) {
     self.id = id
@@ -59,6 +92,9 @@ final class Order {
   var direction: Direction { request.direction }
   var openQuantity: Int64 { request.quantity - filled.quantity }
   var sendTime: Int64 { request.time ?? time }
+
+  /// Whether it is on its way to the book, or its cancellation is.
+  var isInTransit: Bool { cancelTime != nil || isOpen && !hasArrived }
 
   /// Whether a fill at this price respects the limit.
   func accepts(_ price: Double) -> Bool {
@@ -83,4 +119,6 @@ struct OrderChange {
   var fee = 0.0
   /// The reason of a refusal.
   var reason = ""
+  /// Whether the order rested in the book before this fill.
+  var isPassive = false
 }

@@ -1,81 +1,80 @@
 import WeirHost
 import WeirTables
 
-/// The bars of one call of `appendQuotationMsg`, with the columns that matching reads as plain numbers.
-struct BarTable {
+/// A table of bars or snapshots, with the columns that matching reads as plain numbers.
+final class QuoteTable {
   let rows: TableSnapshot
   let symbolColumn: Int
+  /// Nil for bars.
+  let books: BookColumns?
+  private let symbols: Vector
   private let times: FixedVector
-  private let days: FixedVector
-  private let prices: [DoubleColumn]
+  private let days: FixedVector?
+  private let open: DoubleColumn
+  private let low: DoubleColumn
+  private let high: DoubleColumn
+  private let close: DoubleColumn
+  private let volume: DoubleColumn
+  private let upperLimit: DoubleColumn
+  private let lowerLimit: DoubleColumn
+  private let settlement: DoubleColumn
 
-  /// - Throws: `.name` for a missing column, `.type` for one of another type.
-  init(_ rows: TableSnapshot) throws {
+  /// - Throws: `.name` for a missing column, `.type` and `.shape` for one of another type.
+  init(_ rows: TableSnapshot, _ rules: MarketRules) throws {
+    let isBars: Bool = !rules.hasSnapshots
+    let (noun, timeName) = isBars ? ("bars", "tradeTime") : ("snapshots", "timestamp")
     self.rows = rows
     symbolColumn = rows.columnIndex("symbol") ?? 0
     guard rows.columns.first != nil, rows.columns[symbolColumn].type.isLiteral else {
-      throw KernelError.type("the bars must have a column `symbol` of strings")
+      throw KernelError.type("the \(noun) must have a column `symbol` of strings")
     }
-    let times = rows.columns[try BarTable.require("tradeTime", in: rows)]
-    let days = rows.columnIndex("tradingDay").map { rows.columns[$0] } ?? times
-    guard [times, days].allSatisfy({ $0.type.hasDate && $0.storage != .array }) else {
-      throw KernelError.type("`tradeTime` of the bars must be a TIMESTAMP, and `tradingDay` a DATE")
+    symbols = rows.columns[symbolColumn]
+    let times = rows.columns[try rows.requiredColumn(timeName)]
+    let days = rows.columnIndex("tradingDay").map { rows.columns[$0] }
+    guard [times, days ?? times].allSatisfy({ $0.type.hasDate && $0.storage != .array }) else {
+      throw KernelError.type("`\(timeName)` of the \(noun) must be a TIMESTAMP, and `tradingDay` a DATE")
     }
     self.times = try times.cast(to: .timestamp).longs()
-    self.days = try days.cast(to: .date).longs()
-    let required = ["open", "low", "high", "close", "volume"]
-    for name in required { _ = try BarTable.require(name, in: rows) }
-    prices = try (required + ["upLimitPrice", "downLimitPrice", "settlementPrice"]).map {
-      try DoubleColumn($0, in: rows)
-    }
-  }
-
-  static func require(_ name: String, in rows: TableSnapshot) throws -> Int {
-    guard let index = rows.columnIndex(name) else {
-      throw KernelError(.name, "the table has no column `\(name)`; it has \(rows.names.joined(separator: ", "))")
-    }
-    return index
+    self.days = try days?.cast(to: .date).longs()
+    open = try DoubleColumn("open", in: rows, isRequired: isBars)
+    low = try DoubleColumn("low", in: rows, isRequired: isBars)
+    high = try DoubleColumn("high", in: rows, isRequired: isBars)
+    close = try DoubleColumn(isBars ? "close" : "lastPrice", in: rows, isRequired: true)
+    volume = try DoubleColumn("volume", in: rows, isRequired: isBars)
+    upperLimit = try DoubleColumn("upLimitPrice", in: rows)
+    lowerLimit = try DoubleColumn("downLimitPrice", in: rows)
+    settlement = try DoubleColumn("settlementPrice", in: rows)
+    books = isBars ? nil : try BookColumns(rows, rules)
   }
 
   var count: Int { rows.rowCount }
-  func symbol(at row: Int) -> String { rows.columns[symbolColumn].text(at: row) }
+  func symbol(at row: Int) -> String { symbols.text(at: row) }
   func time(at row: Int) -> Int64 { times.pointer(Int64.self)[row] }
 
   /// `tradingDay`, or where that is missing the date of the time.
   func day(at row: Int) -> Int64 {
-    let day = days.pointer(Int64.self)[row]
-    return day.isNull ? time(at: row).flooredDivision(by: 86_400_000) : day
+    guard let day = days?.pointer(Int64.self)[row], !day.isNull else { return time(at: row).date }
+    return day
   }
 
   func bar(at row: Int) -> Bar {
     Bar(
-      time: time(at: row), day: day(at: row), open: prices[0][row], low: prices[1][row], high: prices[2][row],
-      close: prices[3][row], volume: prices[4][row], upperLimit: prices[5][row], lowerLimit: prices[6][row],
-      settlement: prices[7][row])
+      time: time(at: row), day: day(at: row), open: open[row], low: low[row], high: high[row], close: close[row],
+      volume: volume[row], upperLimit: upperLimit[row], lowerLimit: lowerLimit[row], settlement: settlement[row])
   }
 
-  /// The table of some rows.
-  func part(_ chosen: [Int]) throws -> TableSnapshot {
-    TableSnapshot(differentNames: rows.names, columns: try rows.columns.map { try $0.gather(chosen) })
-  }
-}
+  /// The name of its rows, for messages.
+  var noun: String { books == nil ? "bar" : "snapshot" }
+  var sortingHint: String { "sort the \(noun)s by `\(books == nil ? "tradeTime" : "timestamp")`" }
 
-/// A column of numbers by its name. A null, and every row of a missing column, reads as 0.
-struct DoubleColumn {
-  private let values: FixedVector?
+  /// The error for a row without a symbol or a time.
+  func incomplete(_ row: Int) -> KernelError { .value("row \(row) of the \(noun)s has no symbol or no time") }
 
-  init(_ name: String, in rows: TableSnapshot) throws {
-    values = try rows.columnIndex(name).map { index in
-      let column = rows.columns[index]
-      guard column.storage != .array, column.type.isNumeric || column.type.isDecimal else {
-        throw KernelError.type("the column `\(name)` must have numbers, got \(column.type.name)")
-      }
-      return try column.doubles()
-    }
-  }
-
-  subscript(row: Int) -> Double {
-    guard let value = values?.pointer(Double.self)[row], value.hasValue, value.isFinite else { return 0 }
-    return value
+  /// The error for a row that is earlier than the one before it.
+  func unsorted(_ row: Int, after previous: Int64) -> KernelError {
+    let texts = [time(at: row), previous].map { Cell.integer($0, .timestamp).text }
+    return KernelError(
+      .value, "row \(row) of the \(noun)s, at \(texts[0]), is earlier than the \(noun) at \(texts[1]) before it",
+      hint: sortingHint)
   }
 }

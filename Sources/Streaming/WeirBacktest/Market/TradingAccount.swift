@@ -1,10 +1,15 @@
 /// Cash, positions and fees.
 ///
-/// Invariant: `equity == rules.cash + realizedProfit + floatingProfit - fees`.
-struct TradingAccount {
+/// Invariant: `equity` is the first cash, the cost of the opening positions, `realizedProfit` and `floatingProfit`,
+/// less `fees`.
+final class TradingAccount {
   private let rules: MarketRules
   /// Stocks: the money that is not in shares. Futures: the first cash and the realized profit, less fees.
   private var balance: Double
+  /// The dividends between their ex-dates and their payment.
+  private var receivable = 0.0
+  /// The value of the opening positions at the close before the first day.
+  private(set) var openingValue = 0.0
   private(set) var realizedProfit = 0.0
   private(set) var fees = 0.0
   /// The value of all fills.
@@ -22,7 +27,7 @@ struct TradingAccount {
   var floatingProfit: Double { instruments.reduce(0) { $0 + $1.floatingProfit } }
   var marketValue: Double { instruments.reduce(0) { $0 + $1.marketValue } }
   var margin: Double { instruments.reduce(0) { $0 + abs($1.marketValue) * ($1.contract?.marginRatio ?? 0) } }
-  var equity: Double { balance + (rules.isFutures ? floatingProfit : marketValue) }
+  var equity: Double { balance + receivable + (rules.isFutures ? floatingProfit : marketValue) }
   var availableCash: Double { (rules.isFutures ? equity - margin : balance) - frozen }
 
   func fee(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double) -> Double {
@@ -35,7 +40,7 @@ struct TradingAccount {
 
   /// The cash that opening a position needs: its value or margin, and its fee. Closing needs none.
   func cost(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double) -> Double {
-    guard direction.opens else { return 0 }
+    guard direction.opens, rules.hasAccount else { return 0 }
     let value = abs(price) * Double(quantity) * instrument.multiplier
     return value * (instrument.contract?.marginRatio ?? 1)
       + fee(instrument, direction, quantity: quantity, price: price)
@@ -46,7 +51,7 @@ struct TradingAccount {
 
   /// Books a change of a position.
   /// - Precondition: a closing quantity is held.
-  mutating func book(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double, fee: Double) {
+  func book(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double, fee: Double) {
     var side = instrument[side: direction]
     precondition(direction.opens || quantity <= side.quantity, "more is closed than is held")
     let units = Double(quantity) * instrument.multiplier
@@ -70,8 +75,43 @@ struct TradingAccount {
     instrument.wasTraded = true
   }
 
+  /// Adds an opening position, which the cash does not pay for.
+  func endow(_ instrument: Instrument, quantity: Int64, cost: Double, close: Double) {
+    let before: Double = balance
+    book(instrument, .buyToOpen, quantity: quantity, price: cost, fee: 0)
+    balance = before
+    openingValue += close * Double(quantity)
+    instrument.openingShares += Double(quantity)
+    instrument.lastPrice = close
+    instrument.long.lastDayQuantity = instrument.long.quantity
+    instrument.lastDayProfit = instrument.profit
+  }
+
+  /// Books a dividend as profit. It becomes cash with `collect`.
+  func accrue(_ dividend: Double, of instrument: Instrument) {
+    receivable += dividend
+    realizedProfit += dividend
+    instrument.closedProfit += dividend
+  }
+
+  func collect(_ dividend: Double) {
+    receivable -= dividend
+    balance += dividend
+  }
+
+  /// Changes the number of shares, and keeps their total cost.
+  func split(_ instrument: Instrument, into quantity: Int64) {
+    let cost: Double = instrument.long.averagePrice * Double(instrument.long.quantity)
+    instrument.long.quantity = quantity
+    instrument.long.unlisted = min(instrument.long.unlisted, quantity)
+    instrument.long.averagePrice = quantity > 0 ? cost / Double(quantity) : 0
+    guard quantity == 0 else { return }
+    realizedProfit -= cost
+    instrument.closedProfit -= cost
+  }
+
   /// Counts a fill in the statistics of its day.
-  mutating func count(_ fill: Turnover, _ instrument: Instrument, _ direction: Direction) {
+  func count(_ fill: Turnover, _ instrument: Instrument, _ direction: Direction) {
     instrument.today[direction.index].quantity += fill.quantity
     instrument.today[direction.index].value += fill.value
     tradedValue += abs(fill.value)

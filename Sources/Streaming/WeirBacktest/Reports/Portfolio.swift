@@ -15,6 +15,8 @@ struct Portfolio {
   /// NaN without a benchmark, and before its first bar.
   let benchmarkPrice: Double
   let benchmarkNetValue: Double
+  /// The net value that the opening positions would have without any trade.
+  let openingNetValue: Double
 
   /// - Parameter benchmark: its first and its last price.
   init(_ exchange: Exchange, day: Int64, previousEquity: Double?, benchmark: (first: Double, last: Double)?) {
@@ -28,8 +30,9 @@ struct Portfolio {
     fees = account.fees
     floatingProfit = account.floatingProfit
     realizedProfit = account.realizedProfit
-    firstEquity = exchange.rules.cash
-    self.previousEquity = previousEquity ?? exchange.rules.cash
+    firstEquity = exchange.rules.cash + account.openingValue
+    self.previousEquity = previousEquity ?? firstEquity
+    openingNetValue = account.instruments.reduce(0) { $0 + $1.openingShares * $1.lastPrice } / account.openingValue
     benchmarkPrice = benchmark?.last ?? .nan
     benchmarkNetValue = benchmark.map { $0.last / $0.first } ?? .nan
   }

@@ -32,19 +32,21 @@ struct RecordLayout<Row> {
     }
   }
 
-  private let fields: [Field]
-  private let keys: SharedKeys
+  let fields: [Field]
+  let keys: SharedKeys
 
   init(_ fields: [Field]) throws {
     self.fields = fields
     keys = try SharedKeys(fields.map(\.name))
   }
 
-  func dictionary(_ row: Row) -> Cell {
+  func values(_ row: Row) -> Vector {
     let values = AnyVector(capacity: fields.count)
     for field in fields { values.push(field.value(row)) }
-    return keys.dictionary(values)
+    return values
   }
+
+  func dictionary(_ row: Row) -> Cell { keys.dictionary(values(row)) }
 
   func tuple(_ rows: [Row]) -> Cell {
     let result = AnyVector(capacity: rows.count)
@@ -72,7 +74,7 @@ struct RecordLayout<Row> {
 }
 
 /// The keys of many dictionaries, and their index. A dictionary for each bar then costs only its values.
-struct SharedKeys {
+final class SharedKeys {
   private let keys: Vector
   private let index: KeyIndex
 
@@ -84,14 +86,19 @@ struct SharedKeys {
   }
 
   /// - Precondition: there is a value for each key.
-  func dictionary(_ values: AnyVector) -> Cell {
+  func dictionary(_ values: Vector) -> Cell {
     precondition(values.count == keys.count, "\(values.count) values for \(keys.count) keys")
     return .dictionary(DictionaryObject(sharing: keys, index: index, values: values))
   }
 
-  func dictionary(row: Int, of columns: [Vector]) -> Cell {
+  func dictionary(row: Int, of columns: [Vector]) -> Cell { dictionary(AnyVector.row(row, of: columns)) }
+}
+
+extension AnyVector {
+  @inline(never)
+  static func row(_ row: Int, of columns: [Vector]) -> AnyVector {
     let values = AnyVector(capacity: columns.count)
     for column in columns { values.push(column.cell(at: row)) }
-    return dictionary(values)
+    return values
   }
 }

@@ -3,16 +3,18 @@ import WeirTables
 /// The columns of all results of a backtest.
 ///
 /// - Source: DolphinDB documentation, the plug-in Backtest, interface description.
-struct ReportLayouts {
+final class ReportLayouts {
   /// An instrument on a trading day.
   typealias DayRow = (instrument: Instrument, day: Int64)
+  /// A change of an order, and its number in the run.
+  typealias DetailRow = (offset: Int, element: OrderChange)
 
   let position: RecordLayout<Instrument>
   let dailyPosition: RecordLayout<DayRow>
   let statistics: RecordLayout<DayRow>
   let profit: RecordLayout<Instrument>
   let openOrder: RecordLayout<Order>
-  let details: RecordLayout<(offset: Int, element: OrderChange)>
+  let details: RecordLayout<DetailRow>
   /// The arguments of `onOrder` and `onTrade`.
   let orderReport: RecordLayout<OrderChange>
   let tradeReport: RecordLayout<OrderChange>
@@ -26,7 +28,7 @@ struct ReportLayouts {
     profit = try RecordLayout([
       .text("symbol") { $0.symbol }, .double("pnl") { $0.profit }, .double("todayPnl") { $0.profit - $0.lastDayProfit },
     ])
-    openOrder = try Self.openOrder(settings)
+    openOrder = try RecordLayout(Self.openOrderFields + [.text("label") { $0.request.label }])
     details = try Self.details(settings)
     orderReport = try Self.orderReport(settings)
     tradeReport = try Self.tradeReport(settings)
@@ -39,12 +41,14 @@ struct ReportLayouts {
       .text("symbol") { $0.symbol },
       .long("lastDayLongPosition") { $0.long.lastDayQuantity },
       .long("lastDayShortPosition") { $0.short.lastDayQuantity },
-      .long("longPosition") { $0.long.quantity },
+      .long("longPosition") { $0.long.listed },
       .long("shortPosition") { $0.short.quantity },
       .double("longPositionAvgPrice") { $0.long.averagePrice },
       .double("shortPositionAvgPrice") { $0.short.averagePrice },
       .long("todayBuyVolume") { $0.turnover(buying: true).quantity },
       .long("todaySellVolume") { $0.turnover(buying: false).quantity },
+      .double("todayBuyValue") { $0.turnover(buying: true).value },
+      .double("todaySellValue") { $0.turnover(buying: false).value },
     ])
   }
 
@@ -54,7 +58,7 @@ struct ReportLayouts {
       .long("tradeDate", .date) { $0.day },
       .long("lastDayLongPosition") { $0.instrument.long.lastDayQuantity },
       .long("lastDayShortPosition") { $0.instrument.short.lastDayQuantity },
-      .long("longPosition") { $0.instrument.long.quantity },
+      .long("longPosition") { $0.instrument.long.listed },
       .double("longPositionAvgPrice") { $0.instrument.long.averagePrice },
       .long("shortPosition") { $0.instrument.short.quantity },
       .double("shortPositionAvgPrice") { $0.instrument.short.averagePrice },
@@ -81,8 +85,9 @@ struct ReportLayouts {
     return try RecordLayout(fields)
   }
 
-  private static func openOrder(_ settings: BacktestSettings) throws -> RecordLayout<Order> {
-    try RecordLayout([
+  /// The columns that backtests and the simulator have in common.
+  static var openOrderFields: [RecordLayout<Order>.Field] {
+    [
       .long("orderId") { Int64($0.id) },
       .long("timestamp", .timestamp) { $0.sendTime },
       .text("symbol") { $0.request.symbol },
@@ -90,13 +95,11 @@ struct ReportLayouts {
       .long("totalQty") { $0.request.quantity },
       .long("openQty") { $0.openQuantity },
       .int("direction") { $0.direction.rawValue },
-      .text("label") { $0.request.label },
-    ])
+    ]
   }
 
-  private static func details(_ settings: BacktestSettings) throws -> RecordLayout<(offset: Int, element: OrderChange)>
-  {
-    var fields: [RecordLayout<(offset: Int, element: OrderChange)>.Field] = [
+  static var detailFields: [RecordLayout<DetailRow>.Field] {
+    [
       .long("orderId") { Int64($0.element.order.id) },
       .text("symbol") { $0.element.order.request.symbol },
       .int("direction") { $0.element.order.direction.rawValue },
@@ -107,8 +110,11 @@ struct ReportLayouts {
       .double("tradePrice") { $0.element.price },
       .long("tradeQty") { $0.element.fill.quantity },
       .int("orderStatus") { $0.element.status.rawValue },
-      .text("label") { $0.element.order.request.label },
     ]
+  }
+
+  private static func details(_ settings: BacktestSettings) throws -> RecordLayout<DetailRow> {
+    var fields: [RecordLayout<DetailRow>.Field] = detailFields + [.text("label") { $0.element.order.request.label }]
     if settings.showsReasons { fields.append(.text("outputOrderInfo") { $0.element.reason }) }
     if settings.showsSequence { fields.append(.long("seqNum") { Int64($0.offset) }) }
     // DolphinDB's tutorials call the column of reasons so.
@@ -159,6 +165,7 @@ struct ReportLayouts {
       "frozenFunds": \.frozen, "totalFee": \.fees, "floatingPnl": \.floatingProfit, "realizedPnl": \.realizedProfit,
       "totalPnl": { $0.equity - $0.firstEquity }, "margin": \.margin, "marginRatio": { $0.margin / $0.equity },
       "benchmarkClosePrice": \.benchmarkPrice, "benchmarkNetValue": \.benchmarkNetValue,
+      "bottomNetValue": { $0.openingNetValue },
     ]
     var names =
       settings.rules.isFutures
@@ -166,6 +173,7 @@ struct ReportLayouts {
       : "cash totalMarketValue totalEquity netValue totalReturn ratio pnl frozenFunds totalFee floatingPnl realizedPnl "
         + "totalPnl"
     if settings.benchmark != nil { names += " benchmarkClosePrice benchmarkNetValue" }
+    if settings.openingPositions != nil { names += " bottomNetValue" }
     let numbers = names.split(separator: " ").map { name -> RecordLayout<Portfolio>.Field in
       guard let value = values[String(name)] else { preconditionFailure("a portfolio has no \(name)") }
       return .double(String(name), value)

@@ -1,11 +1,12 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirStreams
 import WeirTables
 
-/// One backtest: it steps through bars, and calls the strategy between the steps of the `Exchange`.
+/// One backtest: it steps through bars or snapshots, and calls the strategy between the steps of the `Exchange`.
 ///
-/// All its functions need `lock`. After an error of a callback it takes no more bars, and its results stay readable.
+/// All its functions need `lock`. After an error of a callback it takes no more quotes, and its results stay readable.
 final class Backtester: @unchecked Sendable {
   // Unchecked: `lock` guards what changes.
   enum State: String {
@@ -21,29 +22,42 @@ final class Backtester: @unchecked Sendable {
   let settings: BacktestSettings
   let layouts: ReportLayouts
   let exchange: Exchange
-  let indicators: Indicators
+  let barIndicators: Indicators
+  let snapshotIndicators: Indicators
   let strategy: Strategy
+  let timers: Timers
+  /// Nil without a `frequency`.
+  let barBuilder: BarBuilder?
+  let corporateActions = CorporateActions()
   let context: DictionaryObject
   let lock = EngineLock()
+  /// Whether a task is running its callbacks. It is read without the lock.
+  let isBusy = Atomic(false)
+  /// The backtest whose callbacks the task is running.
+  static let ofTask = TaskLocal<Backtester>()
 
-  private(set) var state = State.running
+  var state = State.running
   private(set) var lastError = ""
-  private(set) var portfolios: [Portfolio] = []
+  var portfolios: [Portfolio] = []
   /// The columns of the closed days' rows.
   let dailyPositions: [Vector]
   let dailyStatistics: [Vector]
   var hasUniverse = false
   var hasContracts = false
-  /// The first and the last price of the benchmark.
-  private var benchmarkPrices: (first: Double, last: Double)?
+  /// The instrument of `benchmark`, and its first and last price.
+  let benchmark: Instrument?
+  var benchmarkPrices: (first: Double, last: Double)?
+  /// The quotes of the latest step of the day, which timers get.
+  var latestMessage: Message?
   /// Set while callbacks may run.
-  private var binding: Strategy.Binding?
+  private(set) var binding: Strategy.Binding?
   /// The number of the exchange's changes that `onOrder` and `onTrade` have seen, and of its choices that were shown.
-  private var reportedCount = 0
+  var reportedCount = 0
   private var noticeCount = 0
 
   init(
-    id: Int64, name: String, _ settings: BacktestSettings, _ strategy: Strategy, isOldForm: Bool, user: String
+    id: Int64, name: String, _ settings: BacktestSettings, _ strategy: Strategy, _ timers: Timers, isOldForm: Bool,
+    user: String
   ) throws {
     self.id = id
     self.name = name
@@ -51,14 +65,19 @@ final class Backtester: @unchecked Sendable {
     self.isOldForm = isOldForm
     self.settings = settings
     self.strategy = strategy
+    self.timers = timers
     layouts = try ReportLayouts(settings)
-    exchange = Exchange(settings.rules)
-    indicators = try Indicators()
+    let exchange = Exchange(settings.rules)
+    self.exchange = exchange
+    benchmark = settings.benchmark.map(exchange.instrument)
+    barBuilder = settings.barMilliseconds.map(BarBuilder.init)
+    barIndicators = try Indicators()
+    snapshotIndicators = try Indicators()
     context = try settings.makeContext()
     dailyPositions = try layouts.dailyPosition.emptyColumns()
     dailyStatistics = try layouts.statistics.emptyColumns()
     try context.set(.string("engine"), .long(id))
-    try setClock(time: settings.startDay * 86_400_000, day: settings.startDay)
+    try setClock(time: settings.startDay * .millisecondsPerDay, day: settings.startDay)
   }
 
   var isInCallback: Bool { binding != nil }
@@ -76,28 +95,28 @@ final class Backtester: @unchecked Sendable {
 
   func initialize(in session: SessionContext) throws { try running(in: session) { try call(.initialize) } }
 
-  /// - Throws: `.value` for bars out of order, with none of them taken; the errors of callbacks.
-  func append(_ bars: BarTable, in session: SessionContext) throws {
+  /// - Throws: `.value` for quotes out of order, with none of them taken; the errors of callbacks.
+  func append(_ quotes: QuoteTable, in session: SessionContext) throws {
     try requireOutsideCallbacks("appendQuotationMsg")
-    let end = try checkedEnd(of: bars)
-    if state == .ended, (0..<end).allSatisfy({ bars.day(at: $0) < settings.startDay }) { return }
+    let end = try checkedEnd(of: quotes)
+    if state == .ended, (0..<end).allSatisfy({ quotes.day(at: $0) < settings.startDay }) { return }
     try requireRunning()
     guard hasContracts || !settings.rules.isFutures else {
       throw KernelError.arguments("futures need `securityReference`")
     }
-    let keys = try SharedKeys(bars.rows.names)
+    if end > 0 { try barBuilder?.prepare(for: quotes) }
+    let keys = try SharedKeys(quotes.rows.names)
     try running(in: session) {
       var start = 0
       while start < end {
+        let (time, day) = (quotes.time(at: start), quotes.day(at: start))
         var next = start + 1
-        while next < end, bars.time(at: next) == bars.time(at: start), bars.day(at: next) == bars.day(at: start) {
-          next += 1
-        }
+        while next < end, quotes.time(at: next) == time, quotes.day(at: next) == day { next += 1 }
         try session.checkCancellation()
-        if bars.day(at: start) >= settings.startDay { try step(start..<next, of: bars, keys) }
+        if day >= settings.startDay { try step(start..<next, of: quotes, keys) }
         start = next
       }
-      if end < bars.count { try finish() }
+      if end < quotes.count { try finish() }
     }
   }
 
@@ -128,11 +147,17 @@ final class Backtester: @unchecked Sendable {
     }
   }
 
+  @inline(never)
   private func running(in caller: SessionContext, _ body: () throws -> Void) throws {
     let binding = try strategy.binding(for: caller)
+    let outer: Backtester? = Backtester.ofTask.value
     self.binding = binding
+    Backtester.ofTask.value = self
+    isBusy.store(true, ordering: .relaxed)
     defer {
       self.binding = nil
+      Backtester.ofTask.value = outer
+      isBusy.store(false, ordering: .relaxed)
       for choice in exchange.choices[noticeCount...] {
         caller.site.settings.notify("weir: the backtest \(name) depends on a rule of Weir's own: \(choice.rawValue)")
       }
@@ -146,169 +171,31 @@ final class Backtester: @unchecked Sendable {
   }
 
   /// The index of the row that ends the run, or the number of rows.
-  private func checkedEnd(of bars: BarTable) throws -> Int {
+  private func checkedEnd(of quotes: QuoteTable) throws -> Int {
     var (time, day) = state == .ended ? (Int64.null, Int64.null) : (exchange.time, exchange.day)
-    for row in 0..<bars.count {
+    for row in 0..<quotes.count {
       try Interruption.check(atRow: row)
-      let symbol = bars.symbol(at: row)
+      let symbol = quotes.symbol(at: row)
       if symbol == "END" { return row }
-      guard !bars.time(at: row).isNull, !symbol.isEmpty else {
-        throw KernelError.value("row \(row) of the bars has no symbol or no time")
-      }
-      if bars.day(at: row) < settings.startDay { continue }
-      guard bars.time(at: row) >= time, bars.day(at: row) >= day else {
-        let texts = [bars.time(at: row), time].map { Cell.integer($0, .timestamp).text }
-        throw KernelError(
-          .value, "row \(row) of the bars, at \(texts[0]), is earlier than the bar at \(texts[1]) before it",
-          hint: "sort the bars by `tradeTime`")
-      }
-      if bars.day(at: row) > settings.endDay { return try checkedTail(of: bars, from: row) }
-      time = bars.time(at: row)
-      day = bars.day(at: row)
+      guard !quotes.time(at: row).isNull, !symbol.isEmpty else { throw quotes.incomplete(row) }
+      let rowDay: Int64 = quotes.day(at: row)
+      if rowDay < settings.startDay { continue }
+      guard quotes.time(at: row) >= time, rowDay >= day else { throw quotes.unsorted(row, after: time) }
+      if rowDay > settings.endDay { return try checkedTail(of: quotes, from: row) }
+      time = quotes.time(at: row)
+      day = rowDay
     }
-    return bars.count
+    return quotes.count
   }
 
-  /// Bars that are sorted by symbol would otherwise end the run after the first symbol, without an error.
-  private func checkedTail(of bars: BarTable, from end: Int) throws -> Int {
-    for row in end..<bars.count where (settings.startDay...settings.endDay).contains(bars.day(at: row)) {
-      guard bars.symbol(at: row) != "END" else { break }
+  /// Quotes that are sorted by symbol would otherwise end the run after the first symbol, without an error.
+  private func checkedTail(of quotes: QuoteTable, from end: Int) throws -> Int {
+    for row in end..<quotes.count where (settings.startDay...settings.endDay).contains(quotes.day(at: row)) {
+      guard quotes.symbol(at: row) != "END" else { break }
       throw KernelError(
-        .value, "row \(row) of the bars is earlier than row \(end), which is after `endDate`",
-        hint: "sort the bars by `tradeTime`")
+        .value, "row \(row) of the \(quotes.noun)s is earlier than row \(end), which is after `endDate`",
+        hint: quotes.sortingHint)
     }
     return end
-  }
-
-  // MARK: Steps
-
-  private func step(_ rows: Range<Int>, of bars: BarTable, _ keys: SharedKeys) throws {
-    let (time, day) = (bars.time(at: rows.lowerBound), bars.day(at: rows.lowerBound))
-    let isNewDay = day != exchange.day
-    if isNewDay, hasStarted { try closeDay() }
-    if time == exchange.time, settings.rules.mode != .immediate { exchange.note(.splitStep) }
-    exchange.begin(step: time, day: day)
-    try setClock(time: time, day: day)
-    if isNewDay, strategy.has(.beforeTrading) {
-      for row in rows { exchange.takeLimits(of: bars.bar(at: row), for: exchange.instrument(bars.symbol(at: row))) }
-    }
-    if isNewDay { try call(.beforeTrading) }
-    var chosen: [Int] = []
-    chosen.reserveCapacity(rows.count)
-    for row in rows {
-      let (instrument, bar) = (exchange.instrument(bars.symbol(at: row)), bars.bar(at: row))
-      if bar.close != 0, instrument.symbol == settings.benchmark {
-        benchmarkPrices = (benchmarkPrices?.first ?? bar.close, bar.close)
-      }
-      if hasUniverse, !instrument.isInUniverse {
-        if instrument.isHeld { instrument.lastPrice = bar.close.orPrice(instrument.lastPrice) }
-        continue
-      }
-      exchange.take(bar, of: instrument)
-      chosen.append(row)
-    }
-    try settle()
-    if !chosen.isEmpty, strategy.has(.onBar) { try callOnBar(chosen, of: bars, keys) }
-  }
-
-  private func callOnBar(_ rows: [Int], of bars: BarTable, _ keys: SharedKeys) throws {
-    guard let session = binding?.session else { preconditionFailure("a step runs without a session") }
-    var part = try bars.part(rows)
-    let values = try indicators.compute(part, symbolColumn: bars.symbolColumn, in: session)
-    var keys = keys
-    // Strategies for the old form read their indicators from `msg`.
-    if indicators.count > 0, isOldForm || !strategy.takesIndicators {
-      let added = zip(indicators.names, values).filter { part.columnIndex($0.0) == nil }
-      part = try TableSnapshot(names: part.names + added.map(\.0), columns: part.columns + added.map(\.1))
-      keys = try SharedKeys(part.names)
-    }
-    let arguments = ArgumentSlab(count: 3)
-    let passesIndicators: Bool = indicators.count > 0
-    if settings.passesTables {
-      arguments[1] = .table(Table(part))
-      arguments[2] = passesIndicators ? .table(try Table(names: indicators.names, columns: values)) : .void
-    } else {
-      let symbols = try values[0].cast(to: .string)
-      arguments[1] = try Backtester.bySymbol(symbols, part.columns, keys)
-      arguments[2] = passesIndicators ? try Backtester.bySymbol(symbols, values, indicators.keys) : .void
-    }
-    try call(.onBar, arguments)
-    try settle()
-  }
-
-  /// A dictionary from each symbol to the dictionary of its row; of several rows the last.
-  private static func bySymbol(_ symbols: Vector, _ columns: [Vector], _ keys: SharedKeys) throws -> Cell {
-    let rows = AnyVector(capacity: symbols.count)
-    var index = KeyIndex()
-    var areDistinct = true
-    for row in 0..<symbols.count {
-      rows.push(keys.dictionary(row: row, of: columns))
-      if index.insert(row, symbols) != nil { areDistinct = false }
-    }
-    guard areDistinct else { return .dictionary(try DictionaryObject(keys: symbols, values: rows)) }
-    return .dictionary(DictionaryObject(sharing: symbols.sharingHeader(), index: index, values: rows))
-  }
-
-  private func closeDay() throws {
-    exchange.endDay()
-    try settle()
-    try call(.afterTrading)
-    for instrument in exchange.account.instruments {
-      let hasFills = instrument.today.contains { $0.quantity > 0 }
-      if hasFills || instrument.isHeld {
-        try layouts.dailyPosition.append((instrument, exchange.day), to: dailyPositions)
-      }
-      if hasFills { try layouts.statistics.append((instrument, exchange.day), to: dailyStatistics) }
-    }
-    portfolios.append(presentPortfolio)
-    exchange.rollPositions()
-  }
-
-  private func finish() throws {
-    if hasStarted { try closeDay() }
-    try call(.finalize)
-    state = .ended
-  }
-
-  private func setClock(time: Int64, day: Int64) throws {
-    try context.set(.string("tradeDate"), .integer(day, .date))
-    try context.set(.string("tradeTime"), .integer(time, .timestamp))
-  }
-
-  // MARK: Callbacks
-
-  private func call(_ callback: Strategy.Callback) throws {
-    try call(callback, ArgumentSlab(count: 1))
-    try settle()
-  }
-
-  private func call(_ callback: Strategy.Callback, _ arguments: borrowing ArgumentSlab) throws {
-    arguments[0] = .dictionary(context)
-    try binding?.call(callback, arguments)
-  }
-
-  /// Matches new orders and reports all changes, until the callbacks make no more.
-  private func settle() throws {
-    while true {
-      exchange.matchNewOrders()
-      let range = reportedCount..<exchange.changes.count
-      reportedCount = range.upperBound
-      guard !range.isEmpty, strategy.has(.onOrder) || strategy.has(.onTrade) else { return }
-      let changes = range.filter { !exchange.deliveries.contains($0) }.map { exchange.changes[$0] }
-      try report(changes, to: .onOrder, as: layouts.orderReport)
-      try report(changes.filter { $0.fill.quantity > 0 }, to: .onTrade, as: layouts.tradeReport)
-    }
-  }
-
-  private func report(
-    _ changes: [OrderChange], to callback: Strategy.Callback, as layout: RecordLayout<OrderChange>
-  ) throws {
-    guard !changes.isEmpty, strategy.has(callback) else { return }
-    // The account already has all fills, so a strategy gets them together, and its own books agree with it.
-    for batch in callback == .onTrade ? [changes] : changes.map({ [$0] }) {
-      let arguments = ArgumentSlab(count: 2)
-      arguments[1] = layout.tuple(batch)
-      try call(callback, arguments)
-    }
   }
 }

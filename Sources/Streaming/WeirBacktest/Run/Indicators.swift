@@ -8,7 +8,7 @@ final class Indicators {
   private struct Indicator {
     let name: String
     let code: CodeObject
-    /// Made at the first bars, whose columns it needs.
+    /// Made at the first quotes, whose columns it needs.
     var metrics: KeyedMetrics?
   }
 
@@ -64,7 +64,7 @@ final class Indicators {
     let shape = try TableSnapshot(names: bars.names, columns: bars.columns.map { $0.slice(0, 0) })
     let metrics = try KeyedMetrics([indicator.code], over: shape, keyColumn: symbolColumn, in: session)
     guard metrics.resultCount == 1 else {
-      throw KernelError.shape("the indicator `\(indicator.name)` must have one value for each bar")
+      throw KernelError.shape("the indicator `\(indicator.name)` must have one value for each row")
     }
     return metrics
   }

@@ -40,6 +40,12 @@ package protocol ReportingEngine: NamedEngine {
   func status() throws -> DictionaryObject
 }
 
+/// An engine that is no `StreamEngine`, and for which the last argument of `appendMsg` is the kind of the message.
+package protocol MessageTarget: RowTarget {
+  /// - Parameter call: has the engine, the message and its kind.
+  func takeMessage(_ call: borrowing Call) throws -> Cell
+}
+
 /// The owner of the engines that a monitor of event processing makes.
 package protocol EngineNamespace: AnyObject {
   var board: EngineBoard { get }

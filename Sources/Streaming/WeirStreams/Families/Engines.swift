@@ -63,7 +63,10 @@ extension StreamCatalog {
       return .missing
     },
     Builtin("appendMsg(engine, msgBody, msgId)") { call in
-      guard let engine = call[0].engine else { throw call.expected(0, "a stream engine") }
+      guard let engine = call[0].engine else {
+        guard let target = call[0].rowTarget as? any MessageTarget else { throw call.expected(0, "a stream engine") }
+        return try target.takeMessage(call)
+      }
       guard let columns = call[1].table?.snapshot.columns ?? call.columnTuple(1) else {
         throw call.expected(1, "a table or a tuple of columns")
       }

@@ -1,0 +1,58 @@
+import WeirHost
+import WeirTables
+
+/// A column of numbers by its name. A null, and every row of a missing column, reads as 0.
+struct DoubleColumn {
+  /// DOUBLE or LONG values, so that the usual columns need no copy.
+  private let values: FixedVector?
+  private let isLong: Bool
+
+  @inline(never)
+  init(_ name: String, in rows: TableSnapshot, isRequired: Bool = false) throws {
+    let index: Int? = isRequired ? try rows.requiredColumn(name) : rows.columnIndex(name)
+    try self.init(name, values: index.map { rows.columns[$0] })
+  }
+
+  init(_ name: String, values column: Vector?) throws {
+    if let column, column.storage == .array || !(column.type.isNumeric || column.type.isDecimal) {
+      throw KernelError.type("the column `\(name)` must have numbers, got \(column.type.name)")
+    }
+    isLong = column?.type == .long
+    values = isLong ? try column?.longs() : try column?.doubles()
+  }
+
+  subscript(row: Int) -> Double {
+    guard let values else { return 0 }
+    if isLong { return values.pointer(Int64.self)[row].isNull ? 0 : Double(values.pointer(Int64.self)[row]) }
+    let value: Double = values.pointer(Double.self)[row]
+    return value.hasValue && value.isFinite ? value : 0
+  }
+}
+
+/// A column of days by its name. A null, and every row of a missing column, reads as nil.
+struct DateColumn {
+  private let days: FixedVector?
+
+  init(_ name: String, in rows: TableSnapshot) throws {
+    let column: Vector? = rows.columnIndex(name).map { rows.columns[$0] }
+    if let column, column.storage == .array || !(column.type.hasDate || column.type.isLiteral) {
+      throw KernelError.type("the column `\(name)` must have dates, got \(column.type.name)")
+    }
+    days = try column?.cast(to: .date).longs()
+  }
+
+  subscript(row: Int) -> Int64? {
+    guard let day = days?.pointer(Int64.self)[row], !day.isNull else { return nil }
+    return day
+  }
+}
+
+extension TableSnapshot {
+  /// - Throws: `.name` for a missing column.
+  func requiredColumn(_ name: String) throws -> Int {
+    guard let index = columnIndex(name) else {
+      throw KernelError(.name, "the table has no column `\(name)`; it has \(names.joined(separator: ", "))")
+    }
+    return index
+  }
+}
