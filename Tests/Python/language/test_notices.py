@@ -17,19 +17,19 @@ def weir(folder: Path, script: str, *options: str) -> subprocess.CompletedProces
 
 
 def test_a_year_after_a_calendar_gives_one_notice(tmp_path: Path) -> None:
-    run = weir(tmp_path, 'for (n in 5..7) print(temporalAdd(2026.12.26, n, "XSHG"))')
-    assert (run.returncode, run.stdout) == (0, "2027.01.04\n2027.01.05\n2027.01.06\n")
-    assert run.stderr.count("knows the years 1991 to 2026 only") == 1 and "updateMarketHoliday" in run.stderr
-    assert weir(tmp_path, 'temporalAdd(2026.12.26, 4, "XSHG")').stderr == ""
+    run = weir(tmp_path, 'for (n in 6..8) print(temporalAdd(2027.12.25, n, "XSHG"))')
+    assert (run.returncode, run.stdout) == (0, "2028.01.03\n2028.01.04\n2028.01.05\n")
+    assert run.stderr.count("knows the years 1991 to 2027 only") == 1 and "updateMarketHoliday" in run.stderr
+    assert weir(tmp_path, 'temporalAdd(2027.12.25, 5, "XSHG")').stderr == ""
 
 
 def test_a_year_that_lacks_holidays_in_the_source_gives_the_notice(tmp_path: Path) -> None:
-    complete, lacking = (weir(tmp_path, f'temporalAdd(2027.03.25, 1, "{name}")') for name in ["XBUD", "XIDX"])
+    complete, lacking = (weir(tmp_path, f'temporalAdd(2027.03.25, 1, "{name}")') for name in ["XBUD", "XKAR"])
     assert (complete.stdout, complete.stderr) == ("2027.03.30\n", "")
-    assert lacking.stdout == "2027.03.29\n" and "2004 to 2026 only" in lacking.stderr
+    assert lacking.stdout == "2027.03.26\n" and "2004 to 2026 only" in lacking.stderr
 
 
-@pytest.mark.parametrize("call", ['temporalAdd(2026.12.26, 5, "XSHG")', 'temporalSeq(2026.12.26, 2027.01.09, "CFET")'])
+@pytest.mark.parametrize("call", ['temporalAdd(2026.12.26, 9, "XKAR")', 'temporalSeq(2026.12.26, 2027.01.09, "CFET")'])
 def test_a_setting_makes_that_year_an_error(tmp_path: Path, call: str) -> None:
     (tmp_path / "weir.cfg").write_text("strictTradingCalendars=true\n")
     run = weir(tmp_path, call, "--config", "weir.cfg")
