@@ -162,7 +162,7 @@ var targets: [Target] = [
     imports: ["WeirWire", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
   module(
     "WeirBacktest", in: "Streaming", hot,
-    imports: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
+    imports: ["WeirStreams", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost", "CKernels"]),
   module(
     "WeirConnect", in: "Streaming", hot,
     imports: [

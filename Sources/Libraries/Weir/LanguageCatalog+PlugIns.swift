@@ -14,10 +14,7 @@ extension LanguageCatalog {
       let path: String = try call.string(0)
       let plugIns: [PlugIn] = call.session.catalog.plugIns
       guard let plugIn = plugIns.first(where: { $0.isNamed(by: path) }) else {
-        // A plug-in without functions is only accepted.
-        let built: [String] = plugIns.map(\.name).filter { name in
-          declarations.contains { $0.name.hasPrefix(name + "::") }
-        }
+        let built: [String] = plugIns.map(\.name)
         let names: String = "\"\(built.dropLast().joined(separator: "\", \""))\" and \"\(built.last ?? "")\""
         throw KernelError(
           .unsupported, "\(call.name): \(UnbuiltFunction.noPlugIns); \(names) are built in, got '\(path)'",

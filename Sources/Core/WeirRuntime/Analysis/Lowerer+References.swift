@@ -101,7 +101,8 @@ extension Lowerer {
   ) {
     // In a query, a plain name that is not called may be a column.
     if name.isQualified || (late == nil || isCalled) && !methodNames.contains(name.text) {
-      noteGap(symbol?.function, at: span, recorder)
+      let unbuilt: Function? = symbol == nil && !name.isQualified ? session.catalog.unbuilt.function(name.text) : nil
+      noteGap(symbol?.function ?? unbuilt, at: span, recorder)
     }
     guard let word = recorder.location(of: name.text, endOf: span) else { return }
     if !name.modulePath.isEmpty { referToModule(of: name, in: span, recorder) }

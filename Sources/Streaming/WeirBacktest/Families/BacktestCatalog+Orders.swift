@@ -20,7 +20,8 @@ extension BacktestCatalog {
       try backtest.changeOrders(in: call.session) { for order in orders { backtest.exchange.cancel(order) } }
       return .missing
     },
-    function("getOpenOrders(engine, [symbol], [orders], [label], [outputQueuePosition=false], [assetType])", account: 5) {
+    function("getOpenOrders(engine, [symbol], [orders], [label], [outputQueuePosition=false], [assetType])", account: 5)
+    {
       backtest, call in
       guard try !call.bool(4, default: false) else {
         throw KernelError.unsupported("\(call.name): `outputQueuePosition` is not built")

@@ -137,7 +137,9 @@ extension BacktestCatalog {
       throw KernelError.unsupported("`setLastDayPosition` is for stocks: use `Backtest::setPosition` for futures")
     }
     let symbols: Vector = rows.columns[try rows.requiredColumn("symbol")]
-    let numbers = try ["longPosition", "costPrice", "closePrice"].map { try DoubleColumn($0, in: rows, isRequired: true) }
+    let numbers = try ["longPosition", "costPrice", "closePrice"].map {
+      try DoubleColumn($0, in: rows, isRequired: true)
+    }
     for row in 0..<rows.rowCount where numbers[0][row] != 0 {
       let (instrument, quantity) = (exchange.instrument(symbols.text(at: row)), numbers[0][row].wholeQuantity)
       guard quantity > 0, instrument.long.quantity + quantity <= OrderRequest.quantityMax, numbers[1][row] >= 0,
@@ -162,7 +164,9 @@ extension BacktestCatalog {
       guard let stocks = try kinds.table("stocks") else { return }
       rows = stocks
     }
-    guard let rows else { throw KernelError.type("`stockDividend` must be a table, got \(ValueDescription.short(given))") }
+    guard let rows else {
+      throw KernelError.type("`stockDividend` must be a table, got \(ValueDescription.short(given))")
+    }
     guard rows.rowCount == 0 || !backtest.settings.rules.isFutures else {
       throw KernelError.value("futures have no `stockDividend`")
     }

@@ -20,7 +20,7 @@ extension BacktestCatalog {
     },
     Builtin("MatchingEngineSimulator::getEngineList()") { call in
       let list = try DictionaryObject(keyType: .string, valueType: .any, isOrdered: true)
-      for case let engine as MatchEngine in EngineBoard.of(call.session).allNamed
+      for case let engine as MatchEngine in MatchEngine.board(of: call.session).allNamed
       where engine.user == call.session.user || call.session.isAdministrator {
         try list.set(.string(engine.name), engine.copiedForAssignment())
       }

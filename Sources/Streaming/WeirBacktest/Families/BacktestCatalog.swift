@@ -8,9 +8,10 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-ins of these names.
 package enum BacktestCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(
+    let advice: String = "backtests and simulators run on stocks and futures, without ticks, and are not saved"
+    return Extension(
       topics: [FunctionTopic("Backtests", declarations.callable(by: .jobOwners))],
-      hooks: [.plugIns([PlugIn("Backtest"), PlugIn("MatchingEngineSimulator")])])
+      hooks: [.plugIns([PlugIn("Backtest", advice: advice), PlugIn("MatchingEngineSimulator", advice: advice)])])
   }
 
   package static let declarations: [Builtin] = runs + orders + results + simulator

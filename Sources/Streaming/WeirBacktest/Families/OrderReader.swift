@@ -59,7 +59,8 @@ final class OrderReader: Sendable {
       throw KernelError.value("an order with a stop loss or take profit opens a position, and has no negative slippage")
     }
     return ExitPlan(
-      stopLoss: try Self.number(values, 5, "stop loss") ?? 0, takeProfit: try Self.number(values, 6, "take profit") ?? 0,
+      stopLoss: try Self.number(values, 5, "stop loss") ?? 0,
+      takeProfit: try Self.number(values, 6, "take profit") ?? 0,
       slippage: closesAtMarket ? nil : slippage, expiry: try Self.timestamp(values, 11))
   }
 

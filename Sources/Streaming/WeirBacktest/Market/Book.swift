@@ -1,7 +1,7 @@
 import WeirTables
 
 /// The levels of one side of all snapshots in a table, or the trades before each of them, as flat arrays.
-struct Ladder {
+final class Ladder {
   private let prices: DoubleColumn
   private let quantities: DoubleColumn
   /// The offset of each row, and the end of the last one.

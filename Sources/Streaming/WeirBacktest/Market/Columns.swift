@@ -5,6 +5,8 @@ import WeirTables
 struct DoubleColumn {
   /// DOUBLE or LONG values, so that the usual columns need no copy.
   private let values: FixedVector?
+  /// The memory of `values`, which a read can use without counting a reference.
+  private let base: UnsafeRawPointer?
   private let isLong: Bool
 
   @inline(never)
@@ -19,12 +21,13 @@ struct DoubleColumn {
     }
     isLong = column?.type == .long
     values = isLong ? try column?.longs() : try column?.doubles()
+    base = values.map { UnsafeRawPointer($0.pointer(Int64.self)) }
   }
 
   subscript(row: Int) -> Double {
-    guard let values else { return 0 }
-    if isLong { return values.pointer(Int64.self)[row].isNull ? 0 : Double(values.pointer(Int64.self)[row]) }
-    let value: Double = values.pointer(Double.self)[row]
+    guard let word = base?.load(fromByteOffset: 8 * row, as: Int64.self) else { return 0 }
+    if isLong { return word.isNull ? 0 : Double(word) }
+    let value = Double(bitPattern: UInt64(bitPattern: word))
     return value.hasValue && value.isFinite ? value : 0
   }
 }

@@ -8,6 +8,8 @@ final class QuoteTable {
   /// Nil for bars.
   let books: BookColumns?
   private let symbols: Vector
+  /// For a SYMBOL column, the instrument of each code that has been looked up.
+  private var instruments: [Instrument?] = []
   private let times: FixedVector
   private let days: FixedVector?
   private let open: DoubleColumn
@@ -45,6 +47,19 @@ final class QuoteTable {
     lowerLimit = try DoubleColumn("downLimitPrice", in: rows)
     settlement = try DoubleColumn("settlementPrice", in: rows)
     books = isBars ? nil : try BookColumns(rows, rules)
+    if let codeCount = (symbols as? SymbolVector)?.dictionary.count, codeCount <= rows.rowCount {
+      instruments = [Instrument?](repeating: nil, count: codeCount)
+    }
+  }
+
+  /// - Precondition: all calls have the same exchange.
+  func instrument(at row: Int, in exchange: Exchange) -> Instrument {
+    guard !instruments.isEmpty else { return exchange.instrument(symbol(at: row)) }
+    let code = Int(symbols.pointer(Int32.self)[row])
+    if let known = instruments[code] { return known }
+    let instrument: Instrument = exchange.instrument(symbol(at: row))
+    instruments[code] = instrument
+    return instrument
   }
 
   var count: Int { rows.rowCount }

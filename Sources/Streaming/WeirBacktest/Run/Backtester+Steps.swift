@@ -5,7 +5,7 @@ import WeirTables
 // The order of the events of a run. These functions need a `binding`.
 extension Backtester {
   /// Takes the quotes of one time.
-  func step(_ rows: Range<Int>, of quotes: QuoteTable, _ keys: SharedKeys) throws {
+  func step(_ rows: Range<Int>, of quotes: QuoteTable, _ keys: SharedKeys, narrow: NarrowMessage?) throws {
     let (time, day) = (quotes.time(at: rows.lowerBound), quotes.day(at: rows.lowerBound))
     let isNewDay: Bool = day != exchange.day
     if !isNewDay { try passTime(until: time) } else if hasStarted { try closeDay() }
@@ -18,7 +18,7 @@ extension Backtester {
     chosen.reserveCapacity(rows.count)
     instruments.reserveCapacity(rows.count)
     for row in rows {
-      let instrument: Instrument = exchange.instrument(quotes.symbol(at: row))
+      let instrument: Instrument = quotes.instrument(at: row, in: exchange)
       let isChosen: Bool = !hasUniverse || instrument.isInUniverse
       if instrument === benchmark || !isChosen { observe(instrument, price: quotes.bar(at: row).close) }
       guard isChosen else { continue }
@@ -32,7 +32,7 @@ extension Backtester {
       message = try self.message(chosen, of: quotes.rows, keys, symbolColumn: quotes.symbolColumn, for: callback)
     }
     let isRowByRow: Bool = callback == .onSnapshot && !settings.groupsSnapshots
-    let form: Message.Form = settings.passesTables ? .table : isRowByRow && !isOldForm ? .flat : .bySymbol
+    let form: Message.Form = settings.passesTables ? .table : isRowByRow && !isOldForm ? .flat(narrow) : .bySymbol
     let arguments = ArgumentSlab(count: 3)
     for index in chosen.indices {
       exchange.take(row: chosen[index], of: quotes, for: instruments[index])
@@ -125,7 +125,7 @@ extension Backtester {
   /// - Parameter rows: those of the day's first step.
   private func openDay(with rows: Range<Int>, of quotes: QuoteTable) throws {
     corporateActions.apply(to: exchange)
-    for row in rows { exchange.takeLimits(of: quotes.bar(at: row), for: exchange.instrument(quotes.symbol(at: row))) }
+    for row in rows { exchange.takeLimits(of: quotes.bar(at: row), for: quotes.instrument(at: row, in: exchange)) }
     try call(.beforeTrading)
     try fireTimers(before: exchange.time)
   }

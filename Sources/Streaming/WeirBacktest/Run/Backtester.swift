@@ -106,6 +106,8 @@ final class Backtester: @unchecked Sendable {
     }
     if end > 0 { try barBuilder?.prepare(for: quotes) }
     let keys = try SharedKeys(quotes.rows.names)
+    let readKeys: [String]? = Shortcut.singleRows.isOn ? strategy.snapshotKeys : nil
+    let narrow: NarrowMessage? = try readKeys.flatMap { try NarrowMessage($0, of: quotes.rows) }
     try running(in: session) {
       var start = 0
       while start < end {
@@ -113,7 +115,7 @@ final class Backtester: @unchecked Sendable {
         var next = start + 1
         while next < end, quotes.time(at: next) == time, quotes.day(at: next) == day { next += 1 }
         try session.checkCancellation()
-        if day >= settings.startDay { try step(start..<next, of: quotes, keys) }
+        if day >= settings.startDay { try step(start..<next, of: quotes, keys, narrow: narrow) }
         start = next
       }
       if end < quotes.count { try finish() }

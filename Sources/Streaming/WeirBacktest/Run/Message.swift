@@ -5,7 +5,7 @@ import WeirTables
 final class Message {
   enum Form {
     /// A dictionary of the columns of one row.
-    case flat
+    case flat(NarrowMessage?)
     /// A dictionary from each symbol to such a dictionary.
     case bySymbol
     case table
@@ -16,6 +16,8 @@ final class Message {
   /// The indices of its rows in `table`.
   private var rows: [Int]
   private let symbolColumn: Int
+  /// Whether `table` is a copy of the rows, with the indicators as further columns.
+  private var hasJoined = false
   /// The symbols and one column for each indicator, with a value for each of `rows`; none without indicators.
   private var indicators: TableSnapshot?
   private let indicatorKeys: SharedKeys
@@ -42,6 +44,7 @@ final class Message {
     self.table = try TableSnapshot(names: part.names + added.map(\.0), columns: part.columns + added.map(\.1))
     self.keys = try SharedKeys(self.table.names)
     self.rows = Array(rows.indices)
+    hasJoined = true
   }
 
   /// Sets the second and the third argument of a callback.
@@ -49,14 +52,21 @@ final class Message {
   func pass(_ range: Range<Int>, as form: Form, in arguments: borrowing ArgumentSlab) throws {
     arguments[2] = .void
     switch form {
-    case .flat:
-      arguments[1] = keys.dictionary(row: rows[range.lowerBound], of: table.columns)
+    case .flat(let narrow):
+      arguments[1] = .void
+      if let narrow, !hasJoined {
+        arguments[1] = try narrow.cell(row: rows[range.lowerBound])
+      } else {
+        arguments[1] = keys.dictionary(row: rows[range.lowerBound], of: table.columns)
+      }
       if let indicators { arguments[2] = indicatorKeys.dictionary(row: range.lowerBound, of: indicators.columns) }
     case .bySymbol:
       let own = Array(rows[range])
       let symbols: Vector = try table.columns[symbolColumn].gather(own).cast(to: .string)
       arguments[1] = try Message.bySymbol(symbols, own, table.columns, keys)
-      if let indicators { arguments[2] = try Message.bySymbol(symbols, Array(range), indicators.columns, indicatorKeys) }
+      if let indicators {
+        arguments[2] = try Message.bySymbol(symbols, Array(range), indicators.columns, indicatorKeys)
+      }
     case .table:
       arguments[1] = .table(Table(try Message.gather(Array(rows[range]), of: table)))
       if let indicators { arguments[2] = .table(Table(try Message.gather(Array(range), of: indicators))) }

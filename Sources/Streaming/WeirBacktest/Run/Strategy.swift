@@ -36,6 +36,8 @@ final class Strategy {
   }
 
   private let functions: [Function?]
+  /// The keys of `msg` that `onSnapshot` reads; nil if it needs the whole dictionary.
+  let snapshotKeys: [String]?
   /// The number of the creator's session.
   private let creator: Int
   private let author: Identity
@@ -56,6 +58,7 @@ final class Strategy {
           + "and its function needs \(needed)")
     }
     self.functions = functions
+    snapshotKeys = NarrowMessage.keys(readBy: functions[Callback.onSnapshot.rawValue])
     creator = session.number
     author = session.principal.identity
     authorSessions = SessionFactory(inheriting: session)

@@ -30,7 +30,7 @@ final class MatchEngine: NamedEngine, MessageTarget, TextRepresentable, @uncheck
     guard let name = try call.optionalText(0) else { throw call.invalid(0, "must not be empty") }
     self.name = name
     user = call.session.user
-    board = EngineBoard.of(call.session)
+    board = MatchEngine.board(of: call.session)
     let (market, config) = (try call.string(1), try ConfigReader(try call.dictionary(2)))
     let rules: MarketRules = try MatchEngine.rules(config, market: market)
     exchange = Exchange(rules)
@@ -41,6 +41,11 @@ final class MatchEngine: NamedEngine, MessageTarget, TextRepresentable, @uncheck
     _ = try QuoteTable(quotes.renamed(quotes.shape.columns), rules)
     _ = try orderColumns(orders.shape.columns)
     if call.isGiven("orderDetailsOutput") { try details.setTarget(7, of: call) }
+  }
+
+  /// The site's board, also inside a monitor of event processing: the names of simulators are global.
+  static func board(of session: SessionContext) -> EngineBoard {
+    session.site.services.existing() ?? EngineBoard.of(session)
   }
 
   private static func rules(_ config: ConfigReader, market: String) throws -> MarketRules {
@@ -57,8 +62,8 @@ final class MatchEngine: NamedEngine, MessageTarget, TextRepresentable, @uncheck
     let dataType = Int(try config.number("dataType", in: 0...100) ?? 1)
     guard dataType == 1 || dataType == 6 else {
       throw KernelError.unsupported(
-        "`dataType` \(dataType)\(dataType == 0 ? " (ticks)" : "") is not built: use 1 for snapshots of stocks, or 6 for "
-          + "those of futures")
+        "`dataType` \(dataType)\(dataType == 0 ? " (ticks)" : "") is not built: use 1 for snapshots of stocks, "
+          + "or 6 for those of futures")
     }
     rules.isFutures = dataType == 6
     rules.data = try config.number("matchingMode", in: 1...2) == 2 ? .snapshotsWithTrades : .snapshots
@@ -152,9 +157,13 @@ final class MatchEngine: NamedEngine, MessageTarget, TextRepresentable, @uncheck
   /// The columns that `OrderReader.simulated` reads, and then the id.
   private func orderColumns(_ given: [Vector]) throws -> [Vector] {
     let rows: TableSnapshot = orders.renamed(given)
-    let names: [String] = ["symbol", "timestamp", "orderType", "price", "orderQty", "direction", "timeInForce", "orderId"]
+    let names: [String] = [
+      "symbol", "timestamp", "orderType", "price", "orderQty", "direction", "timeInForce", "orderId",
+    ]
     return try names.map { name in
-      guard name == "timeInForce", rows.columnIndex(name) == nil else { return rows.columns[try rows.requiredColumn(name)] }
+      guard name == "timeInForce", rows.columnIndex(name) == nil else {
+        return rows.columns[try rows.requiredColumn(name)]
+      }
       return try Vector.nulls(.int, count: rows.rowCount)
     }
   }

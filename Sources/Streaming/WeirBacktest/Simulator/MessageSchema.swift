@@ -61,7 +61,9 @@ final class MessageSchema {
       }
       return column
     }
-    guard columns.allSatisfy({ $0.count == columns[0].count }) else { throw call.invalid(1, problem + " of one length") }
+    guard columns.allSatisfy({ $0.count == columns[0].count }) else {
+      throw call.invalid(1, problem + " of one length")
+    }
     return columns
   }
 }
