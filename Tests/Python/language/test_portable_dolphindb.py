@@ -210,6 +210,11 @@ RULES = {
         f'createTimeSeriesEngine("e", 2000, 2000, {ENGINE[:-1]}, roundTime=true)',
     ],
     "S02000": ["unpivot(table([1] as a, [1.5] as b), , `a`b)", "unpivot(table([1] as a, [2] as b), , `a`b)"],
+    "symbol-length": [
+        f'insert into ps values (1, "{"x" * 256}", 1, timestamp(1), 2020.01.01)',
+        'ps.append!(select id, s + repeat("x", 255) as s, q, ts, d from t)',
+        'olap(t).append!(select id, repeat("x", 255) as s, q, ts, d from t)',
+    ],
     "null-placeholder": ["nullIf(1.5 2.0, 2)", "nullIf(1.5 2.0, 2.0)"],
     "engine-duration": [
         f'createTimeSeriesEngine("a", 2s, 2s, {ENGINE}',

@@ -113,7 +113,8 @@ def test_the_steps_of_the_example(tmp_path: Path) -> None:
     project = shutil.copytree(Path(__file__).parents[3] / "examples/ci", tmp_path / "ci")
     steps = re.findall(r"run: weir (.*)", (project / "workflow.yml").read_text())
     runs = [weir(project, *step.split()) for step in steps]
-    assert [(run.returncode, run.stderr) for run in runs] == [(0, "")] * 2 and "2 passed" in runs[1].stdout
+    summary = "2 of 2 files name nothing that is missing or wrong.\n"
+    assert [(run.returncode, run.stderr) for run in runs] == [(0, summary), (0, "")] and "2 passed" in runs[1].stdout
 
 
 def test_go_separates_the_units_of_a_case(tmp_path: Path) -> None:
