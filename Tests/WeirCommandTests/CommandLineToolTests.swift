@@ -39,10 +39,13 @@ import WeirHost
     Run(words: ["--version"], output: "weir 9.9\n"),
     Run(words: ["--help"], output: helpText),
     Run(words: ["--help-all"], output: fullHelpText),
-    Run(words: ["--check", "/a.dos", "-"], input: "note b", errors: "<stdin>: note b\n"),
+    Run(
+      words: ["--check", "/a.dos", "-"], input: "note b",
+      errors: "<stdin>: note b\n1 of 2 files names nothing that is missing or wrong:\n  /a.dos\n"),
     Run(
       words: ["--check", "-", "/none.dos", "/a.dos"], input: "fail a\nnote b",
-      errors: "<stdin>: fail a\n<stdin>: note b\nweir: cannot open '/none.dos': No such file or directory\n",
+      errors: "<stdin>: fail a\n<stdin>: note b\nweir: cannot open '/none.dos': No such file or directory\n"
+        + "1 of 3 files names nothing that is missing or wrong:\n  /a.dos\n",
       status: .inputOutput),
     Run(
       words: ["--json", "--check", "-"], input: "fail a\nnote b",

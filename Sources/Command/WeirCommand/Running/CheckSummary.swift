@@ -12,6 +12,8 @@ struct CheckSummary {
     for feature in Set(findings.compactMap(\.missingFeature)) { missingFeatures[feature, default: 0] += 1 }
   }
 
+  mutating func addUnreadable() { fileCount += 1 }
+
   /// Nil for a single file that needs no missing feature: its findings say everything.
   var text: String? {
     guard fileCount > 1 || !missingFeatures.isEmpty else { return nil }

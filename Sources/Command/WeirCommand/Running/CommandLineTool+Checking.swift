@@ -23,7 +23,10 @@ extension CommandLineTool {
         }
         summary.add(source.name, findings)
         if status == .success, findings.contains(where: fails) { status = .scriptError }
-      } catch { refuse("\(error)") }
+      } catch {
+        summary.addUnreadable()
+        refuse("\(error)")
+      }
     }
     func refuse(_ reason: String) {
       streams.report("weir: \(reason)")
