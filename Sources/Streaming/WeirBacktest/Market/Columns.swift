@@ -20,7 +20,8 @@ struct DoubleColumn {
       throw KernelError.type("the column `\(name)` must have numbers, got \(column.type.name)")
     }
     isLong = column?.type == .long
-    values = isLong ? try column?.longs() : try column?.doubles()
+    // A header of its own keeps the memory in place when the table changes.
+    values = try (isLong ? column?.longs() : column?.doubles())?.sharingHeader()
     base = values.map { UnsafeRawPointer($0.pointer(Int64.self)) }
   }
 
