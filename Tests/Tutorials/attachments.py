@@ -1,11 +1,16 @@
-"""Finds the scripts, modules and data files that belong to a tutorial, also inside ZIP archives."""
+"""Finds the scripts, modules and data files that belong to a tutorial, also inside ZIP and RAR archives."""
 
+import os
 import re
+import subprocess
+import tempfile
 import zipfile
 from pathlib import Path
 from urllib.parse import unquote
 
 MEMBER_BYTES_MAX = 30 << 20
+# The names of the members are Chinese.
+RAR_ENVIRONMENT = os.environ | {"LC_ALL": "C.UTF-8"}
 LINK = re.compile(r"\]\(<?(?:[^)\s]*?/)??((?:script|data)/[^)>\"#]+)")
 MODULE = re.compile(r"^\s*module\s+([\w:]+)", re.M)
 
@@ -22,6 +27,11 @@ def files_in(paths: list[Path], base: Path) -> dict[str, bytes]:
     files: dict[str, bytes] = {}
     for path in sorted({file for top in paths for file in [top, *top.rglob("*")] if file.is_file()}):
         name: str = str(path.relative_to(base))
+        if path.suffix == ".rar":
+            with tempfile.TemporaryDirectory() as folder:
+                subprocess.run(["bsdtar", "-xf", path, "-C", folder], check=True, env=RAR_ENVIRONMENT)
+                files |= {f"{name}/{own}": content for own, content in files_in([Path(folder)], Path(folder)).items()}
+            continue
         if path.suffix != ".zip":
             files[name] = path.read_bytes()
             continue

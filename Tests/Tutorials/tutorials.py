@@ -40,6 +40,8 @@ def collection(manual: Path, documentation: Path, library: Path, only: str) -> l
     sources: list[Path] = [*library.glob("*/helper/*.dos"), *library.glob("*/src/*.dos"), *library.glob("easyTL*/src")]
     current: list[Path] = [path for path in sources if not re.search(r"_\d", path.name)]
     common: dict[str, str] = attachments.modules_among(attachments.files_in(current, library))
+    # The newest edition of a module replaces its file in `src`.
+    common |= attachments.modules_among(attachments.files_in([*library.glob("*/src/[0-9]*")], library))
     common["samples"] = (HERE / "samples.dos").read_text()
     found: list[Tutorial] = []
     seen: set[str] = set()
@@ -64,6 +66,10 @@ def collection(manual: Path, documentation: Path, library: Path, only: str) -> l
             texts: dict[str, str] = common | attachments.modules_among(files)
             calls: list[pages.Step] = [] if "cannot" in recipe else modules.calls(module, texts[module], recipe)
             found.append(Tutorial(name, calls, {}, texts, recipe))
+        if name.startswith("example ") and re.search(only, name):
+            files = attachments.linked("", documentation / "tutorials", recipe["attach"])
+            files = {path: content for path, content in files.items() if re.search(recipe["play"], path)}
+            found.append(Tutorial(name, [], files, common, recipe))
     return sorted(found, key=lambda tutorial: tutorial.name.lower())
 
 
