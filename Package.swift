@@ -164,7 +164,7 @@ var targets: [Target] = [
     "WeirBacktest", in: "Streaming", hot,
     imports: ["WeirStreams", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost", "CKernels"]),
   module(
-    "WeirConnect", in: "Streaming", hot,
+    "WeirConnect", in: "Streaming", hot + compact,
     imports: [
       "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost",
     ]),
@@ -211,13 +211,13 @@ var targets: [Target] = [
       "CWeir", "CKernels", "CZstd",
     ], linker: bundled("zstd")),
   module(
-    "WeirSearch", in: "Extensions", hot,
+    "WeirSearch", in: "Extensions", hot + compact,
     imports: [
       "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
       "CKernels",
     ]),
   module(
-    "WeirWide", in: "Extensions", hot,
+    "WeirWide", in: "Extensions", hot + compact,
     imports: ["WeirRuntime", "WeirAnalytics", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
 
   cModule("CWeir", in: "Libraries", exclude: ["README.md", "Topics"]),
