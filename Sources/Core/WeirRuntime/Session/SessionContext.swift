@@ -68,7 +68,7 @@ package final class SessionContext: TableReader {
   package var schemaCatalog = ""
   /// The user whose rights apply to the work of this session.
   package let principal: Principal
-  /// The `EngineScope` of the monitor that runs in this session; nil in all other sessions.
+  /// The `EngineNamespace` of the monitor that runs in this session; nil in all other sessions.
   package var engineScope: AnyObject?
   /// Identifies the session within its site.
   package let number: Int
