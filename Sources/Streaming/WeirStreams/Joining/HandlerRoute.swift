@@ -4,7 +4,7 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// All that a handler does, if it only appends: its rows to an engine or a table, or a row-wise query of them to a table.
+/// All that a handler does, if it only appends: its rows to an engine or table, or a row-wise query of them to a table.
 ///
 ///     def keep(mutable target, msg) { target.append!(select time, price * qty from msg where qty > 100) }
 final class HandlerRoute {

@@ -77,7 +77,8 @@ final class JoinedFailures {
 
 /// The messages in one append to a table. The subscription of that table gets each by itself.
 ///
-///     if try !MessageCuts(messages, rowCount: count, to: table).attempt({ try table.append(columns) }) { appendEach() }
+///     let cuts = MessageCuts(messages, rowCount: count, to: table)
+///     if try !cuts.attempt({ try table.append(columns) }) { appendEach() }
 final class MessageCuts {
   private static let current: TaskLocal<MessageCuts> = TaskLocal()
 
