@@ -154,6 +154,13 @@ OTHERS = {
     ),
     "lookup of several rows": (BY_TIME, "known = table(`k1`k2`k2`k4 as sym, 1 2 3 4 as w)" + LOOKUP),
     "handler with a limit": (BY_TIME, "def h(msg) { out.append!(select top 1 * from msg) }" + subscribe("h")),
+    "a table with the name of a column": (
+        BY_KEY,
+        "share streamTable(out[0:0]) as Time\ngo\ndef ahead(x) { return x + size(Time) }"
+        + reactive("ahead(price), qty", out="Time")
+        + subscribe("out", "Time")
+        + subscribe("e"),
+    ),
     "function of each row": (
         BY_KEY,
         "def half(x) { if (x[0] > 50) return 5; return 2.5 }" + reactive("half(price) / 2, qty") + subscribe("e"),

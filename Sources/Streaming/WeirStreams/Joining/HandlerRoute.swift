@@ -177,9 +177,12 @@ extension CodeSurvey {
     var seen: Set<String> = []
     while let name = names.first(where: { !seen.contains($0) }) {
       seen.insert(name)
-      if columns.contains(name.lowercased()) || ReservedConstants.value(name) != nil { continue }
-      guard let value = session.globals.value(name) ?? session.shared.value(name) else { return false }
-      add(value)
+      // In a function that the code calls, the name of a column stands for the variable.
+      if let value = session.globals.value(name) ?? session.shared.value(name) {
+        add(value)
+      } else if !columns.contains(name.lowercased()), ReservedConstants.value(name) == nil {
+        return false
+      }
     }
     return isPure
       && targets.allSatisfy { target in
