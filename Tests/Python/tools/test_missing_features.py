@@ -24,6 +24,8 @@ def save(folder, path, text):
         ('createStreamGraph("g").pricingEngine(1)', "the function `pricingEngine`", 24),
         ('try { loadPlugin("zmq") } catch (ex) {}', "the plug-in `zmq`", 18),
         ('loadPlugin(getHomeDir() + "/plugins/PluginHdf5.txt")', "the plug-in `Hdf5`", 27),
+        ('loadPlugin(getHomeDir() + "/plugins/" + "PluginHdf5.txt")', "the plug-in `Hdf5`", 41),
+        ("use Backtest; Backtest::getIndicatorSchema(1)", "the function `Backtest::getIndicatorSchema`", 15),
     ],
 )
 def test_a_missing_feature_is_a_note_that_fails_under_strict(tmp_path, script, name, column):
@@ -47,6 +49,11 @@ def test_a_missing_feature_is_a_note_that_fails_under_strict(tmp_path, script, n
 def test_own_names_are_no_missing_features(tmp_path, script):
     run = weir(tmp_path, "--check", "--strict", "a.dos", a=script)
     assert (run.returncode, run.stderr) == (0, "")
+
+
+def test_the_use_of_a_missing_plug_in_is_in_the_summary(tmp_path):
+    run = weir(tmp_path, "--check", "--strict", "a.dos", a="use xgboost")
+    assert run.returncode == 1 and "the plug-in `xgboost`" in run.stderr.split("Weir lacks:")[1]
 
 
 def test_a_folder_ends_with_the_files_that_name_nothing_missing(tmp_path):

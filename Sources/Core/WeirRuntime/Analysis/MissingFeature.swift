@@ -17,11 +17,20 @@ extension Lowerer {
   func noteGap(_ function: Function?, at span: SourceSpan, _ recorder: SymbolRecorder) {
     guard let function = function as? UnbuiltFunction else { return }
     // Any name after the module of a built-in plug-in stands for such a function, so it may be misspelt.
-    let module: Substring = function.name.prefix { $0 != ":" }
-    let siblings: [String] = session.catalog.names.filter { $0.hasPrefix(module + "::") }
-    let guess: String? = Suggestion.nearest(to: function.name, among: siblings).map { "did you mean `\($0)`?" }
+    let prefix: String = function.name.prefix { $0 != ":" } + "::"
+    let siblings: [String] = session.catalog.names.filter { $0.hasPrefix(prefix) }
+    let nearest: String? = Suggestion.nearest(
+      to: String(function.name.dropFirst(prefix.count)), among: siblings.map { String($0.dropFirst(prefix.count)) })
+    let guess: String? = nearest.map { "did you mean `\(prefix)\($0)`?" }
     recorder.gaps[span] = MissingFeature(
       title: "the function `\(function.name)`", span: span, advice: guess ?? function.advice)
+  }
+
+  /// Records a `use` that has failed because the module is that of a missing plug-in.
+  func noteGap(ofModule name: String, at span: SourceSpan) {
+    guard let recorder, session.catalog.unbuilt.hasPlugIn(name), session.modules.definedNames(inModule: name).isEmpty
+    else { return }
+    recorder.gaps[span] = MissingFeature(title: "the plug-in `\(name)`", span: span, advice: nil)
   }
 
   /// Records a call that loads a plug-in which is not built in.
@@ -35,7 +44,7 @@ extension Lowerer {
       last = right
       isWhole = false
     }
-    guard let path = Argument(value: last).constantText, isWhole || path.contains("/Plugin"),
+    guard let path = Argument(value: last).constantText, isWhole || ("/" + path).contains("/Plugin"),
       !session.catalog.plugIns.contains(where: { $0.isNamed(by: path) })
     else { return }
     var name: Substring = path.split { "/\\".contains($0) }.last ?? ""

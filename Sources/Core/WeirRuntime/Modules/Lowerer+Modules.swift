@@ -41,7 +41,9 @@ extension Lowerer {
       methodNames.formUnion(session.methodNames)
       guard used.errors.isEmpty else { throw UnitErrors(used.errors) }
     } catch {
-      noteFailure(ofModule: words.map(\.text).joined(separator: "::"))
+      let name: String = words.map(\.text).joined(separator: "::")
+      noteFailure(ofModule: name)
+      noteGap(ofModule: name, at: span)
       for var error in ScriptError.list(error) where !hasReported(error) {
         if error.span != span { error.notes.append(.init(text: "the module is used here", span: span)) }
         report(error)
@@ -102,6 +104,12 @@ extension Lowerer {
     }
     guard let function = named.functions[name.text] else {
       if namesOfFailedModules.contains(name.text) { return ConstantNode(.void, span: span) }
+      // A built-in plug-in lacks the same functions after `use` as before it.
+      if named !== module, session.catalog.plugIns.contains(where: { $0.name == moduleName }),
+        let function = session.catalog.unbuiltFunction(name.text, ofPlugIn: moduleName)
+      {
+        return ConstantNode(.function(function), span: span)
+      }
       let known = moduleName == module?.name ? unitFunctions : named.functions
       let hint = Suggestion.nearest(to: name.text, among: known.keys.sorted()).map { "did you mean `\($0)`?" }
       let text = "the module `\(moduleName)` has no function `\(name.text)`"
