@@ -111,7 +111,7 @@ class Model:
             trades, ratio = snapshot.trades, Fraction(1)
         else:
             trades, ratio = [(snapshot.last, snapshot.volume[-order.side])], self.volume_ratio
-            if order.accepts(snapshot.last) and snapshot.last != order.limit:
+            if order.accepts(snapshot.last) and snapshot.last != order.limit and any(snapshot.volume.values()):
                 order.ahead = 0
         for index, (price, quantity) in enumerate(trades):
             if order.accepts(price):

@@ -6,7 +6,10 @@ import WeirTables
 // Functions that make and find orders.
 extension BacktestCatalog {
   static let orders: [Builtin] = [
-    function("submitOrder(engine, msg, [label=''], [orderType=0], [accountType])", account: 4) { backtest, call in
+    function(
+      "submitOrder(engine, msg, [label=''], [orderType=0], [accountType], [algoOrderParam], [assetType])", account: 4
+    ) { backtest, call in
+      try call.requireAccount(6, of: backtest)
       let requests = try requests(call, of: backtest)
       var ids: [Int] = []
       try backtest.changeOrders(in: call.session) { ids = requests.map { backtest.exchange.submit($0).id } }

@@ -170,8 +170,9 @@ extension BacktestCatalog {
     guard rows.rowCount == 0 || !backtest.settings.rules.isFutures else {
       throw KernelError.value("futures have no `stockDividend`")
     }
-    let firstDay: Int64 = backtest.hasStarted ? backtest.exchange.day + 1 : backtest.settings.startDay
-    try backtest.corporateActions.replace(with: rows, from: firstDay)
+    let nextDay: Int64 = backtest.exchange.day &+ (backtest.isBeforeTrading ? 0 : 1)
+    try backtest.corporateActions.replace(with: rows, from: backtest.hasStarted ? nextDay : backtest.settings.startDay)
+    if backtest.isBeforeTrading { backtest.corporateActions.apply(to: backtest.exchange) }
   }
 
   private static func setContracts(_ rows: TableSnapshot, of backtest: Backtester) throws {

@@ -28,8 +28,7 @@ extension BacktestCatalog {
     },
     simulated("getOpenOrders(engine, [symbolList])") { engine, call in
       let symbols: [String]? = call.isGiven("symbolList") ? try call.strings(1) : nil
-      // The plug-in spells the name of this column so.
-      let layout = try RecordLayout(ReportLayouts.openOrderFields + [.int("isMacthing") { $0.hasArrived ? 1 : 0 }])
+      let layout = try RecordLayout(ReportLayouts.openOrderFields(engine.exchange.rules))
       return try layout.table(engine.exchange.openOrders.filter { symbols?.contains($0.request.symbol) != false })
     },
     simulated("getSymbolList(engine)") { engine, _ in
@@ -99,11 +98,13 @@ extension BacktestCatalog {
 
 extension Call {
   /// The simulator of the first argument: its handle or its name.
+  /// - Throws: for the name of another user's simulator, the error of functions for administrators.
   fileprivate func matchEngine() throws -> MatchEngine {
     let named: (any NamedEngine)? = try self[0].stringValue.map(EngineBoard.of(session).named)
     guard let engine = named as? MatchEngine ?? self[0].rowTarget as? MatchEngine else {
       throw expected(0, "an engine of `createMatchEngine`")
     }
+    if named != nil, engine.user != session.user { try session.requireAdministrator(name) }
     return engine
   }
 }

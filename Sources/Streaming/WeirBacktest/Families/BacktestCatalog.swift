@@ -24,10 +24,7 @@ package enum BacktestCatalog {
   ) -> Builtin {
     Builtin("Backtest::" + signature) { call in
       let backtest = try call.backtest()
-      if let account, let kind = try call.optionalText(account) {
-        let kinds: [String] = backtest.settings.rules.isFutures ? ["futures", "future"] : ["stock", "stocks"]
-        guard kinds.contains(kind) else { throw call.invalid(account, "must be \"\(kinds[0])\", the only account") }
-      }
+      if let account { try call.requireAccount(account, of: backtest) }
       if backtest.lock.isHeldByThisTask { return try body(backtest, call) }
       return try backtest.lock.value { try body(backtest, call) }
     }
@@ -56,6 +53,13 @@ extension Call {
     guard let found else { throw KernelError(.name, "\(name): there is no backtest '\(self[0].text)'") }
     if found.user != session.user { try session.requireAdministrator(name) }
     return found
+  }
+
+  /// - Throws: `.value` if an optional argument names another kind of account than that of the backtest.
+  func requireAccount(_ index: Int, of backtest: Backtester) throws {
+    guard let kind = try optionalText(index) else { return }
+    let kinds: [String] = backtest.settings.rules.isFutures ? ["futures", "future"] : ["stock", "stocks"]
+    guard kinds.contains(kind) else { throw invalid(index, "must be \"\(kinds[0])\", the only account") }
   }
 
   /// The string of an optional argument; nil where it is left out or empty.

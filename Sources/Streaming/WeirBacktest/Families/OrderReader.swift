@@ -72,7 +72,7 @@ final class OrderReader: Sendable {
     guard value.isScalar, value.elementType.isNumeric || value.elementType.isDecimal else {
       throw KernelError.type("the \(name) of an order must be a number, got \(ValueDescription.short(value))")
     }
-    return try value.asDouble()
+    return value.elementType == .float ? try value.asDouble().withDigitsOfFloat : try value.asDouble()
   }
 
   /// A fraction is cut off.

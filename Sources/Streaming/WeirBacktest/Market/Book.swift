@@ -69,6 +69,8 @@ final class Book {
   private(set) var time = Int64.min
   /// The time of the first snapshot of the day.
   private(set) var firstTime = Int64.min
+  /// The time of the latest snapshot at which an arriving order has ended with a rest.
+  var failedTime: Int64?
   /// The quantities that fills have taken from the snapshot, by `slot`.
   private var taken: [Int64] = []
   /// The orders that have arrived, by price and then by time.

@@ -8,6 +8,7 @@ struct DoubleColumn {
   /// The memory of `values`, which a read can use without counting a reference.
   private let base: UnsafeRawPointer?
   private let isLong: Bool
+  private let isFloat: Bool
 
   @inline(never)
   init(_ name: String, in rows: TableSnapshot, isRequired: Bool = false) throws {
@@ -20,6 +21,7 @@ struct DoubleColumn {
       throw KernelError.type("the column `\(name)` must have numbers, got \(column.type.name)")
     }
     isLong = column?.type == .long
+    isFloat = column?.type == .float
     // A header of its own keeps the memory in place when the table changes.
     values = try (isLong ? column?.longs() : column?.doubles())?.sharingHeader()
     base = values.map { UnsafeRawPointer($0.pointer(Int64.self)) }
@@ -29,7 +31,17 @@ struct DoubleColumn {
     guard let word = base?.load(fromByteOffset: 8 * row, as: Int64.self) else { return 0 }
     if isLong { return word.isNull ? 0 : Double(word) }
     let value = Double(bitPattern: UInt64(bitPattern: word))
-    return value.hasValue && value.isFinite ? value : 0
+    guard value.hasValue, value.isFinite else { return 0 }
+    return isFloat ? value.withDigitsOfFloat : value
+  }
+}
+
+extension Double {
+  /// The value with seven significant digits, so that the FLOAT 10.01 equals the DOUBLE 10.01.
+  var withDigitsOfFloat: Double {
+    var scale: Double = 1
+    while abs(self) * scale < 1e6, scale < 1e15 { scale *= 10 }
+    return (self * scale).rounded() / scale
   }
 }
 
@@ -43,6 +55,10 @@ struct DateColumn {
       throw KernelError.type("the column `\(name)` must have dates, got \(column.type.name)")
     }
     days = try column?.cast(to: .date).longs()
+    guard let column, column.type.isLiteral else { return }
+    for row in 0..<column.count where self[row] == nil && !column.text(at: row).isEmpty {
+      throw KernelError.value("the column `\(name)` must have dates, got '\(column.text(at: row))'")
+    }
   }
 
   subscript(row: Int) -> Int64? {

@@ -38,6 +38,7 @@ final class CorporateActions {
     if !names.contains(where: { rows.columnIndex($0) != nil }) { _ = try rows.requiredColumn(names[0]) }
     let numbers = try names.map { try DoubleColumn($0, in: rows) }
     var actions: [Action] = []
+    var seen: Set<String> = []
     for row in 0..<rows.rowCount {
       // Data vendors also list proposals, which have no dates.
       guard let recordDay = dates[0][row] ?? dates[1][row].map({ $0 - 1 }) else { continue }
@@ -59,12 +60,14 @@ final class CorporateActions {
             + "price, or an `exDate` before its `recordDate`")
       }
       let isKnown: Bool = running.contains { $0.symbol == action.symbol && $0.exDay == action.exDay }
-      if action.exDay >= firstDay, !isKnown { actions.append(action) }
+      // Data vendors repeat a row for each announcement.
+      let terms: String = "\(action.symbol) \(action.exDay) \(action.cash) \(action.shareRatio) \(action.rightsRatio)"
+      if action.exDay >= firstDay, !isKnown, seen.insert(terms).inserted { actions.append(action) }
     }
     upcoming = actions.sorted { $0.recordDay < $1.recordDay }.reversed()
   }
 
-  /// Applies what is due before the first quote of the exchange's new day.
+  /// Applies what is due before the first quote of the exchange's new day. A second call applies only new rows.
   func apply(to exchange: Exchange) {
     for action in running { advance(action, exchange) }
     while let recordDay = upcoming.last?.recordDay, recordDay < exchange.day {
@@ -76,7 +79,8 @@ final class CorporateActions {
       }
       for action in running[first...] { advance(action, exchange) }
     }
-    running.removeAll { exchange.day >= max($0.exDay, $0.payDay, $0.listingDay) }
+    // Those of today stay, so that `replace` knows them.
+    running.removeAll { exchange.day > max($0.exDay, $0.payDay, $0.listingDay) }
   }
 
   private func advance(_ action: Action, _ exchange: Exchange) {

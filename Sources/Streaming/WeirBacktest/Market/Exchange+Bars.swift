@@ -7,7 +7,8 @@ extension Exchange {
     let bar = order.instrument.bar
     if rules.isDaily {
       guard order.time.date <= bar.time.date else { return }
-      trade(order, atFixedPrice: rules.mode == .later ? bar.close : bar.open)
+      // The close has triggered an exit, so the open is in its past.
+      trade(order, atFixedPrice: rules.mode == .later || order.request.isExit ? bar.close : bar.open)
     } else {
       guard bar.time >= order.time.clampedSum(rules.latencyMilliseconds) else { return }
       if bar.time > order.time {

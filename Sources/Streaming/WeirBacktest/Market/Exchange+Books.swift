@@ -38,9 +38,11 @@ extension Exchange {
   private func advance(_ order: Order) {
     let instrument: Instrument = order.instrument
     if order.isOpen, !order.hasArrived, isDue(order.time, in: instrument.book), let columns = instrument.book.columns,
-      isTradable(instrument)
+      instrument.book.time != order.skippedTime, isTradable(instrument),
+      instrument.venue.takesOrders(at: order.time) || instrument.venue.takesOrders(at: instrument.book.time)
     {
       arrive(order, columns)
+      if !order.isOpen, order.openQuantity > 0 { instrument.book.failedTime = instrument.book.time }
     }
     cancelIfDue(order)
   }
@@ -149,9 +151,9 @@ extension Exchange {
   private func takeVolume(_ order: Order, _ columns: BookColumns) {
     let (row, lastPrice) = (order.instrument.book.row, order.instrument.bar.close)
     let (bought, sold) = (columns.boughtVolume[row], columns.soldVolume[row])
-    let price: Double = order.limit ?? lastPrice
-    // A trade beyond the order's price shows that the queue before it is gone.
-    if abs(price - lastPrice) > Order.tolerance { order.queueAhead = 0 }
+    let price: Double = order.restingPrice ?? lastPrice
+    // A trade beyond the order's price shows that the queue before it is gone. Without volume, the last price is old.
+    if bought + sold > 0, abs((order.limit ?? lastPrice) - lastPrice) > Order.tolerance { order.queueAhead = 0 }
     let share: Double = passQueue(of: order, with: order.direction.isBuy ? sold : bought) * rules.volumeRatio
     let hasFilled: Bool = take(order, share, Book.slot(0, isTrade: true, for: order), at: price, isPassive: true)
     if hasFilled, bought != sold { note(.intervalSide) }
@@ -163,7 +165,7 @@ extension Exchange {
     for trade in all where order.isOpen && trades.price(trade) != 0 && order.accepts(trades.price(trade)) {
       let slot: Int = Book.slot(trade - all.lowerBound, isTrade: true, for: order)
       let rest: Double = passQueue(of: order, with: trades.quantity(trade))
-      _ = take(order, rest, slot, at: order.limit ?? trades.price(trade), isPassive: true)
+      _ = take(order, rest, slot, at: order.restingPrice ?? trades.price(trade), isPassive: true)
     }
   }
 
@@ -185,7 +187,7 @@ extension Exchange {
     var lastFill: Double = 0
     for level in levels where order.isOpen && ladder.price(level) != 0 {
       guard order.accepts(ladder.price(level)) else { break }
-      let price: Double = isPassive ? order.limit ?? ladder.price(level) : ladder.price(level)
+      let price: Double = isPassive ? order.restingPrice ?? ladder.price(level) : ladder.price(level)
       let slot: Int = Book.slot(level - levels.lowerBound, isTrade: false, for: order)
       if take(order, ladder.quantity(level) * rules.bookRatio, slot, at: price, isPassive: isPassive) {
         lastFill = price

@@ -93,12 +93,15 @@ final class Exchange {
   }
 
   /// Lets the orders that a callback has made meet the present quotes, as far as the rules allow it.
-  func matchNewOrders() {
+  /// - Parameter areReplies: whether `onOrder` or `onTrade` has made them.
+  func matchNewOrders(areReplies: Bool = false) {
     guard !newOrders.isEmpty else { return }
     let orders = newOrders
     newOrders = []
     for order in orders where order.isOpen {
       if rules.hasSnapshots {
+        // A cancelled rest that is sent again would be cancelled by the same snapshot without end.
+        if areReplies { order.skippedTime = order.instrument.book.failedTime }
         dispatch(order)
       } else if isDayOpen, order.instrument.bar.day == day {
         let before = order.filled.quantity
@@ -140,7 +143,7 @@ final class Exchange {
   }
 
   /// The label of the orders by which contracts expire.
-  static let deliveryLabel = "delivery"
+  static let deliveryLabel = "__auto_close_position_on_last_trading_day"
   /// The indices in `changes` of those orders, which no callback gets.
   private(set) var deliveries: Set<Int> = []
 
@@ -259,7 +262,10 @@ final class Exchange {
     }
     // An order of `afterTrading` is for the next day.
     if rules.matchesBooks, isDayOpen || !rules.hasAccount, !instrument.venue.takesOrders(at: order.time) {
-      return "the exchange is closed"
+      // The time of `beforeTrading`, a timer or a bar can lie before a session.
+      let isEarly: Bool = order.time > instrument.book.time && !instrument.venue.hasClosed(at: order.time)
+      guard rules.hasAccount, isEarly else { return "the exchange is closed" }
+      note(.earlyOrder)
     }
     guard request.direction.isBuy else { return nil }
     guard instrument.lotSize == 1 else {
@@ -320,7 +326,9 @@ final class Exchange {
       note(.cashAtFill)
       return false
     }
-    let fee = account.fee(order.instrument, order.direction, quantity: quantity, price: price)
+    // Each level of a book is a fill, so there the minimum commission is for the whole order.
+    let earlier: Double = rules.hasSnapshots ? order.filled.value : 0
+    let fee = account.fee(order.instrument, order.direction, quantity: quantity, price: price, after: earlier)
     fill(order, quantity, at: price, time: max(time, order.time), fee: fee, isPassive: isPassive)
     return true
   }
@@ -336,6 +344,7 @@ final class Exchange {
     order.filled.quantity += quantity
     order.filled.value += fill.value
     if order.openQuantity == 0 { close(order) }
+    if instrument[side: order.direction].quantity == 0 { spendExits(of: instrument, isLong: order.direction.isLong) }
     changes.append(
       OrderChange(
         order: order, status: order.isOpen ? .partlyFilled : .filled, time: time, filledSoFar: order.filled, fill: fill,

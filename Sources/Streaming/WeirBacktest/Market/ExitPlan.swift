@@ -37,6 +37,14 @@ extension Exchange {
     instrument.brackets = kept
   }
 
+  /// Keeps the exits of a position that has been closed from closing a later one.
+  func spendExits(of instrument: Instrument, isLong: Bool) {
+    for entry in instrument.brackets where entry.direction.isLong == isLong {
+      guard let plan = entry.request.exits else { continue }
+      plan.closedQuantity = entry.filled.quantity - (plan.exit?.filled.quantity ?? 0)
+    }
+  }
+
   /// - Returns: whether the order may need another closing order.
   private func watch(_ entry: Order) -> Bool {
     guard let plan = entry.request.exits, plan.exit?.isOpen != true else { return true }
@@ -56,6 +64,7 @@ extension Exchange {
     var request = OrderRequest(
       symbol: instrument.symbol, exchange: entry.request.exchange, price: price, quantity: quantity,
       direction: isLong ? .sellToClose : .buyToClose, label: entry.request.label)
+    request.isExit = true
     if let slippage = plan.slippage {
       let limit: Double = isLong ? price - slippage : price + slippage
       let bound: Double = isLong ? instrument.limits.lower : instrument.limits.upper

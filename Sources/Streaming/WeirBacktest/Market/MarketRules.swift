@@ -63,6 +63,7 @@ enum OpenChoice: String {
   case wholeLots = "a partial fill of a stock is rounded down to whole lots"
   case intervalSide = "a resting sale fills from `totalBidQty`, and a resting purchase from `totalOfferQty`"
   case auction = "orders wait during the call auctions, before 09:30 and from 14:57 to 15:00"
+  case earlyOrder = "an order that is made between quotes, before a session, waits for that session"
   case quotedPrice = "a market order in mode 3 fills at the best opposite quote, or without one at the last price"
   case exits = "the last price triggers a stop loss or take profit, which then submits a closing order"
   case rightsIssue = "a rights issue is subscribed on its ex-date, as far as the cash pays for it"

@@ -59,6 +59,8 @@ struct OrderRequest {
   /// The local time at which a simulator has received it, and the time of the latest snapshot then.
   var receipt: (local: Int64, market: Int64) = (.null, .null)
   var exits: ExitPlan?
+  /// Whether a stop loss or take profit has made it.
+  var isExit = false
 }
 
 final class Order {
@@ -81,6 +83,8 @@ final class Order {
   var queueAhead = 0.0
   /// The time of a cancellation whose latency has not passed.
   var cancelTime: Int64?
+  /// The time of a snapshot that it does not meet.
+  var skippedTime: Int64?
 
   init(id: Int, _ request: OrderRequest, _ instrument: Instrument, time: Int64) {
     self.id = id
@@ -92,6 +96,9 @@ final class Order {
   var direction: Direction { request.direction }
   var openQuantity: Int64 { request.quantity - filled.quantity }
   var sendTime: Int64 { request.time ?? time }
+
+  /// The price of its fills while it rests; nil for a market order, which gets the prices of the market.
+  var restingPrice: Double? { request.kind == .bounded ? nil : limit }
 
   /// Whether it is on its way to the book, or its cancellation is.
   var isInTransit: Bool { cancelTime != nil || isOpen && !hasArrived }

@@ -30,10 +30,15 @@ final class TradingAccount {
   var equity: Double { balance + receivable + (rules.isFutures ? floatingProfit : marketValue) }
   var availableCash: Double { (rules.isFutures ? equity - margin : balance) - frozen }
 
-  func fee(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double) -> Double {
+  /// - Parameter earlier: the value of the fills that have paid towards the same minimum commission.
+  func fee(
+    _ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double, after earlier: Double = 0
+  ) -> Double {
     let value = abs(price) * Double(quantity) * instrument.multiplier
     guard rules.isFutures, let contract = instrument.contract else {
-      return max(value * rules.commission, rules.commissionMin) + (direction.isBuy ? 0 : value * rules.tax)
+      let prepaid: Double = earlier > 0 ? max(rules.commissionMin - earlier * rules.commission, 0) : 0
+      let commission: Double = max(value * rules.commission - prepaid, earlier > 0 ? 0 : rules.commissionMin)
+      return commission + (direction.isBuy ? 0 : value * rules.tax)
     }
     return contract.commission * (contract.isCommissionPerLot ? Double(quantity) : value)
   }

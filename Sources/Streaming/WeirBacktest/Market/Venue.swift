@@ -31,6 +31,8 @@ enum Venue {
     self == .other || time.isNull || time.isBetween(9_15, 11_30) || time.isBetween(13_00, 15_00)
   }
 
+  func hasClosed(at time: Int64) -> Bool { self != .other && !time.isBetween(0, 15_00) }
+
   func takesCancellations(at time: Int64) -> Bool {
     self == .other || !(time.isBetween(9_20, 9_25) || Self.isClosingAuction(time))
   }

@@ -28,7 +28,7 @@ final class ReportLayouts {
     profit = try RecordLayout([
       .text("symbol") { $0.symbol }, .double("pnl") { $0.profit }, .double("todayPnl") { $0.profit - $0.lastDayProfit },
     ])
-    openOrder = try RecordLayout(Self.openOrderFields + [.text("label") { $0.request.label }])
+    openOrder = try RecordLayout(Self.openOrderFields(settings.rules) + [.text("label") { $0.request.label }])
     details = try Self.details(settings)
     orderReport = try Self.orderReport(settings)
     tradeReport = try Self.tradeReport(settings)
@@ -86,8 +86,9 @@ final class ReportLayouts {
   }
 
   /// The columns that backtests and the simulator have in common.
-  static var openOrderFields: [RecordLayout<Order>.Field] {
-    [
+  static func openOrderFields(_ rules: MarketRules) -> [RecordLayout<Order>.Field] {
+    let matchesBooks: Bool = rules.matchesBooks
+    return [
       .long("orderId") { Int64($0.id) },
       .long("timestamp", .timestamp) { $0.sendTime },
       .text("symbol") { $0.request.symbol },
@@ -95,6 +96,8 @@ final class ReportLayouts {
       .long("totalQty") { $0.request.quantity },
       .long("openQty") { $0.openQuantity },
       .int("direction") { $0.direction.rawValue },
+      // The plug-ins spell the name of this column so.
+      .int("isMacthing") { $0.hasArrived || !matchesBooks ? 1 : 0 },
     ]
   }
 

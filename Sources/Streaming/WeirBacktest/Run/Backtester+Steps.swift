@@ -126,6 +126,8 @@ extension Backtester {
   private func openDay(with rows: Range<Int>, of quotes: QuoteTable) throws {
     corporateActions.apply(to: exchange)
     for row in rows { exchange.takeLimits(of: quotes.bar(at: row), for: quotes.instrument(at: row, in: exchange)) }
+    isBeforeTrading = true
+    defer { isBeforeTrading = false }
     try call(.beforeTrading)
     try fireTimers(before: exchange.time)
   }
@@ -170,8 +172,8 @@ extension Backtester {
   /// Matches new orders and reports all changes, until the callbacks make no more.
   @inline(never)
   func settle() throws {
-    while true {
-      exchange.matchNewOrders()
+    for round in 0..<Self.roundsMax {
+      exchange.matchNewOrders(areReplies: round > 0)
       let range = reportedCount..<exchange.changes.count
       reportedCount = range.upperBound
       guard !range.isEmpty, strategy.has(.onOrder) || strategy.has(.onTrade) else { return }
@@ -179,7 +181,10 @@ extension Backtester {
       try report(changes, to: .onOrder, as: layouts.orderReport)
       try report(changes.filter { $0.fill.quantity > 0 }, to: .onTrade, as: layouts.tradeReport)
     }
+    throw KernelError.value("`onOrder` and `onTrade` have changed orders \(Self.roundsMax) times without a new quote")
   }
+
+  private static let roundsMax = 100_000
 
   private func report(
     _ changes: [OrderChange], to callback: Strategy.Callback, as layout: RecordLayout<OrderChange>

@@ -29,6 +29,8 @@ final class Backtester: @unchecked Sendable {
   /// Nil without a `frequency`.
   let barBuilder: BarBuilder?
   let corporateActions = CorporateActions()
+  /// Whether a day has begun whose first quote has not been taken.
+  var isBeforeTrading = false
   let context: DictionaryObject
   let lock = EngineLock()
   /// Whether a task is running its callbacks. It is read without the lock.

@@ -47,9 +47,11 @@ final class Timers {
   func takeNext(before end: Int64, now: Int64, day: Int64) -> (index: Int, time: Int64)? {
     var next: (index: Int, time: Int64)?
     for index in times.indices where firedDays[index] != day {
-      let time: Int64 = now.timeOfDay == times[index] ? now : end &- end.timeOfDay &+ times[index]
       // A night session begins on the evening before its trading day, which has not passed the times of the day.
-      guard time < end, time >= now || time.date == day, time < next?.time ?? .max else { continue }
+      let isEvening: Bool = now.date < day && min(now.timeOfDay, times[index]) >= 18 * 3_600_000
+      let base: Int64 = isEvening || now.timeOfDay == times[index] ? now : end
+      let time: Int64 = base &- base.timeOfDay &+ times[index]
+      guard time < end, time >= now || time.date == day || isEvening, time < next?.time ?? .max else { continue }
       next = (index, time)
     }
     if let next { firedDays[next.index] = day }
