@@ -241,9 +241,9 @@ class Table(Value):
             if rows.step != 1:
                 raise ValueError(f"a slice of a weir.Table must have the step 1, got {rows.step}")
             return Table(self._handle.slice(rows.start, len(rows)))
-        for key, indices in zip((str, str.lower), self._column_indices, strict=True):
-            if isinstance(column, str) and key(column) in indices:
-                return Vector(self._handle.column(indices[key(column)]))
+        exact, lowered = self._column_indices
+        if isinstance(column, str) and column.lower() in lowered:
+            return Vector(self._handle.column(exact.get(column, lowered[column.lower()])))
         raise KeyError(column)
 
     @functools.cached_property
