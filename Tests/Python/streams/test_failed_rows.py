@@ -212,9 +212,9 @@ def test_a_selection_warns_of_taken_entries_and_of_missing_members(tmp_path):
 def test_owed_rows_are_read_from_the_files(tmp_path):
     done = script(
         tmp_path,
-        f"""for (k in 0:15) feed(-(k * 10000 + 1..10000))
+        """for (k in 0:15) feed(-(k * 10000 + 1..10000))
         update service set isDown = false
-        {RESEND}
+        resendOrcaFailedRows("sums", (select * from orca_table.failed)[50000:])
         resendOrcaFailedRows("sums").taken + size(orca_table.failed)
         exec last(n) from orca_table.counts""",
     )
