@@ -41,3 +41,21 @@ def test_each_write_counts_once(kind: str) -> None:
         answers += weir.run(start("false"), 'flushStreaming(); exec sum(v) from loadTable("dfs://d", `t)')
         assert [answer.error for answer in answers] == [None] * 4
         assert answers[-1].data == 14
+
+
+@pytest.mark.parametrize("handler", ['seriesTable("p.t")', 'append!{seriesTable("p.t")}'])
+def test_a_time_series_table_takes_no_single_row_again(handler: str) -> None:
+    """A repeated row would replace the one that has got another value since."""
+    start = f"""create database if not exists p; create table if not exists p.t (ts timestamp, v int);
+    enableTableShareAndPersistence(streamTable(1:0, `ts`v, [TIMESTAMP, INT]), `ticks)
+    topic = subscribeTable(, `ticks, `a, -2, {handler}, true, persistOffset=true)"""
+    feed = "for (i in 1..3) { tableInsert(objByName(`ticks), 2100.01.01T00:00:00.000 + i, i); flushStreaming() }"
+    with Process() as weir:
+        answers = weir.run(start, feed, 'seriesTable("p.t").append!(select ts, -v as v from objByName(`ticks))')
+        weir.stop(kill=True)
+        (offset,) = weir.directory.glob("home/streamlog/*.offset")
+        offset.write_bytes(b"")
+        weir.restart()
+        answers += weir.run(start, "flushStreaming(); exec v from p.t")
+        assert [answer.error for answer in answers] == [None] * 5
+        assert answers[-1].data == [-1, -2, -3]

@@ -1,4 +1,5 @@
 import Synchronization
+import WeirLog
 import WeirRuntime
 import WeirStorage
 import WeirTables
@@ -29,6 +30,21 @@ extension SeriesSite {
       round.journal?.noteUnsynced(journal.syncing, sync: journal.syncing.run)
     }
     return try WriteRound.acting(in: nil) { try commit(all) }
+  }
+
+  /// Writes the record of a store's last row with its position, in a new round.
+  func append(
+    _ record: SingleRowRecord, row: Int, of store: RowStore, in round: WriteRound, to journal: SeriesJournal
+  ) throws {
+    var mark: WriteMark = try round.mark(for: store, adding: store.columns.map { $0.slice(row, 1) })
+    mark.writer ^= record.tableKey
+    var encoder: ByteEncoder = ByteEncoder()
+    encoder.reserveCapacity(record.bytes.count + 64)
+    encoder.add(record.bytes)
+    WritePositions(mark).encode(into: &encoder)
+    try encoder.bytes.withUnsafeBytes { try journal.append($0) }
+    positions.withLock { $0.add(mark) }
+    round.journal?.noteUnsynced(journal.syncing, sync: journal.syncing.run)
   }
 
   /// The number of a writer in `positions`. The children of a super table share it.

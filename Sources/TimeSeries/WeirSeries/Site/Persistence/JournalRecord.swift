@@ -1,5 +1,6 @@
 import WeirHost
 import WeirLog
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -44,7 +45,10 @@ enum JournalRecord {
     case .rows:
       let now = try decoder.number(Int64.self)
       let count = try decoder.number(UInt32.self)
-      self = .effects(try (0..<count).map { _ in .insert(try JournalRows(&decoder)) }, now: now)
+      var effects: [SeriesEffect] = try (0..<count).map { _ in .insert(try JournalRows(&decoder)) }
+      // The row of a pipeline has its position after it.
+      if !decoder.isAtEnd { effects.append(.positions(try WritePositions(from: &decoder))) }
+      self = .effects(effects, now: now)
     case .effects:
       let now = try decoder.number(Int64.self)
       self = .effects(try decoder.states(), now: now)

@@ -1,9 +1,12 @@
 import WeirLog
+import WeirStorage
 import WeirTables
 
 /// The journal's record of a single row, of which only the time of the statement, the table and the values change.
 struct SingleRowRecord {
   private(set) var bytes: [UInt8] = []
+  /// Tells the positions of its table from those of the others.
+  let tableKey: UInt64
   private var nowOffset = 0
   private var tableOffset = 0
   /// For each column where its value is, and how many bytes it has.
@@ -12,6 +15,7 @@ struct SingleRowRecord {
   /// - Returns: nil for a store with texts, whose records differ in length.
   init?(_ store: RowStore, database: String, table: String) {
     guard store.columns.allSatisfy({ $0.storage != .string }) else { return nil }
+    tableKey = WriteMark.key(SeriesPath(database, table).description)
     var encoder = ByteEncoder()
     encoder.add(JournalRecord.Kind.rows.rawValue)
     nowOffset = encoder.bytes.count

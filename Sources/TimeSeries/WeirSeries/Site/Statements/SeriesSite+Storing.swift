@@ -116,7 +116,11 @@ extension SeriesSite {
     _ record: inout SingleRowRecord?
   ) throws -> Bool {
     try requireNoCall()
-    if WriteRound.ofTask != nil { return false }
+    let round: WriteRound? = WriteRound.ofTask
+    // Only the usual way looks for rows that the table has from an earlier run.
+    if let round, round.history != .none || round.journal == nil || journal?.hasEarlierFormat == true {
+      return false
+    }
     if store.isVirtual || hasRefusedDatabases || lifetimes.rule == .sinceLastChange { return false }
     guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
     if Self.missingFactor(of: values[0].rawInteger, database.precision) != nil { return false }
@@ -135,13 +139,16 @@ extension SeriesSite {
     let isAdded = try store.appendRow(values, to: table) { row in
       guard let journal else { return }
       record?.take(store.columns, row: row, table: table, now: now)
+      if let round, let record { return try append(record, row: row, of: store, in: round, to: journal) }
       try record?.bytes.withUnsafeBytes { try journal.append($0) }
     }
     guard isAdded else { return false }
-    do { try network.announceRow(of: store, now: now) } catch { throw Self.unknownOutcome(of: error) }
-    try finishRecord(of: database)
-    WrittenRows.series.add(1)
-    if isFull || now >= nextExpiry { try flushIfDue() }
+    try WriteRound.acting(in: nil) {
+      do { try network.announceRow(of: store, now: now) } catch { throw Self.unknownOutcome(of: error) }
+      try finishRecord(of: database)
+      WrittenRows.series.add(1)
+      if isFull || now >= nextExpiry { try flushIfDue() }
+    }
     return true
   }
 }
