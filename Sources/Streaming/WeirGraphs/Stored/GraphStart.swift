@@ -419,6 +419,7 @@ final class GraphStart {
     guard isSaved, hasCommittedChange, !board.isFenced else { return }
     // The former graph cannot come back after this, and the next start tries the removal again.
     do { try folder.removeCheckpoints(except: entry.record) } catch {
+      guard folder.group?.isFenced != true else { return }
       caller.notify(
         "weir: the former checkpoint of \(entry.name) is not removed: \(ScriptError(error, at: .none).text)")
     }
