@@ -471,8 +471,8 @@ final class GraphChange {
 extension GraphSubscription {
   func isOf(_ route: GraphLayout.Route) -> Bool { table == route.table.name && action == route.action }
 
-  /// The offset of the last row that it has handled; nil if none is stored.
+  /// The offset of the last row that it has handled: -1 if its table has lost all rows, and nil if none is stored.
   func storedOffset(on disk: GroupDisk?, in session: SessionContext) throws -> Int? {
-    try StreamHub.of(session).storedOffset(of: topic(at: session.site), on: disk).flatMap { $0 < 0 ? nil : $0 }
+    try StreamHub.of(session).storedOffset(of: topic(at: session.site), on: disk)
   }
 }

@@ -111,8 +111,11 @@ extension StreamHub {
   package static func copyOffset(
     of topic: String, from source: (Site, GroupDisk?), to target: (Site, GroupDisk?)
   ) throws {
-    let offset: Int? = try OffsetFolder(of: source.0, on: source.1).stored(topic)
-    try OffsetFolder(of: target.0, on: target.1).open(topic, syncs: true).store(offset ?? -1)
+    let folder: OffsetFolder = OffsetFolder(of: target.0, on: target.1)
+    guard let offset = try OffsetFolder(of: source.0, on: source.1).stored(topic) else {
+      return _ = try folder.remove(topic)
+    }
+    try folder.open(topic, syncs: true).store(offset)
   }
 
   /// Drops engines. No checkpoint has only a part of them.
