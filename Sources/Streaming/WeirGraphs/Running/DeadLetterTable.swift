@@ -103,8 +103,10 @@ final class DeadLetterTable {
     var name: String = Self.stem(of: graph)
     var created: EmbeddedValue?
     try session.enterAsOwner {
+      // The table that a former leader has asked for can appear after the start of this run.
+      let own: String? = try Self.ownTable(of: graph, owner: session.principal.identity.name, folder, session)
       var number: Int = 1
-      while try GraphTables.of(session).exists(name, in: session) {
+      while name != own, try GraphTables.of(session).exists(name, in: session) {
         number += 1
         name = Self.stem(of: graph) + String(number)
       }

@@ -165,6 +165,11 @@ final class GraphTables: SiteService, Sendable {
       // The record comes first, so that a crash leaves no rows without an owner.
       try folder.write(record.bytes, step.name, .table)
       do { try open(record, beside: session) } catch {
+        // The request of a former leader can arrive meanwhile.
+        if step.method.isReplicated, let table = try find(step.name, in: session) {
+          try check(table, for: step, shape, in: session)
+          return false
+        }
         try folder.remove(step.name, .table)
         throw error
       }
