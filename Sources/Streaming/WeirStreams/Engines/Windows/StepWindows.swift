@@ -66,10 +66,7 @@ final class StepWindows: GroupWindows {
   /// Of all rows.
   private var latestTime = Int64.min
 
-  /// A window that another group has closed still takes the later rows of the same batch.
-  override var ignoresBatches: Bool {
-    rules.updates == nil && rules.isLastMoment == nil && rules.day == nil && rules.forceAfter == nil
-  }
+  override var ignoresBatches: Bool { rules.updates == nil && rules.isLastMoment == nil && rules.day == nil }
 
   override func check(_ times: UnsafePointer<Int64>, count: Int) throws {
     guard rules.fills else { return }
@@ -179,6 +176,8 @@ final class StepWindows: GroupWindows {
       next = grid.window(from: next + 1)
     }
     groups[id].nextWindow = next
+    // The newest slot may belong to a closed window now, whose later rows are late.
+    groups[id].limit = .min
   }
 
   /// The first window with rows, or `bound` when that is not before it.
