@@ -85,3 +85,41 @@ def test_subscriptions(seed: int) -> None:
         for table in ["copies", "chained"]:
             assert sorted(run(weir, f"exec v from {table}")) == sorted(rows * 2), table
         assert run(weir, "exec v from sizes") == list(range(len(rows)))
+
+
+def joined_graph(edit_count: int) -> str:
+    """The edit gives the join a timer, with which it takes each row by itself."""
+    return f"""g = createStreamGraph("pairs")
+    def rows(g, name): g.source(name, `time`sym`v, [TIMESTAMP, INT, LONG])
+    joined = rows(g, `lefts).map(t -> select * from t where v % 5 != 0).asofJoinEngine(
+      rows(g, `rights), <[v, rights.v as w]>, `sym, `time{", delayedTime=100000000" * (edit_count > 0)})
+    out = joined.reactiveStateEngine(<[v, w, cumcount(v) as n]>).sink(`pairs)
+    g.submit()"""
+
+
+@pytest.mark.parametrize("seed", seeds(3))
+def test_joined_rows_of_a_join(seed: int) -> None:
+    """Row `v` of each side has the time `2 * v`, or for a right one the millisecond before."""
+    chance = random.Random(f"joins {seed}")
+    feed = """def feed(count) {
+      for (i in 0:count) {
+        for (name in `rights`lefts) {
+          v = long(exec count(*) from objByName("orca_table." + name)) + 1
+          time = timestamp(2 * v - (name == `rights))
+          appendOrcaStreamTable(name, table([time] as time, [int(v % 3)] as sym, [v] as v))
+        }
+      }
+    }"""
+    with Process() as weir:
+        for restart_count in range(5):
+            run(weir, feed + "\n" + joined_graph(restart_count // 4))
+            run(weir, f"feed({chance.randint(1, 200)})")
+            weir.kill_during("feed(2000)", chance.random() * 0.3)
+            weir.restart(kill=True)
+        run(weir, feed + "\n" + joined_graph(1) + "\nflushStreaming()")
+        lefts, rights = (run(weir, f"exec count(*) from orca_table.{name}") for name in ["lefts", "rights"])
+        pairs = run(weir, "select v, w, n from orca_table.pairs")
+        assert [n for _, _, n in pairs] == list(range(1, len(pairs) + 1))
+        # A left row waits for a later right row of its key.
+        expected = [(v, v) for v in range(1, min(lefts, rights - 3) + 1) if v % 5]
+        assert sorted((v, w) for v, w, _ in pairs) == expected

@@ -102,6 +102,7 @@ JOINED = {
     "tumbling": (BY_TIME, windows("wavg(price, qty), max(qty) * 2")),
     "sliding": (BY_TIME, windows("std(price), max(qty * 2)", 6000)),
     "delayed": (BY_TIME, windows("sum(price), count(qty)", 4000, ", acceptedDelay=1500")),
+    "forced": (BY_TIME, windows("sum(price), min(qty)", more=", forceTriggerTime=1000")),
     "filled": (BY_TIME, windows("last(price), max(qty) * 2", more=', fill="ffill"')),
     "own aggregate": (BY_TIME, windows("spread(price, qty), last(qty)", 4000)),
     "windows into an engine": (
@@ -135,7 +136,6 @@ OTHERS = {
         SECTIONS + 'triggeringPattern="dataInterval", triggeringInterval=3000)' + subscribe("e"),
     ),
     "sections by batch": (BY_TIME, SECTIONS + 'triggeringPattern="perBatch")' + subscribe("e")),
-    "forced": (BY_TIME, windows("sum(price), min(qty)", more=", forceTriggerTime=1000")),
     "updated windows": (BY_TIME, windows("sum(price), count(qty)", more=", updateTime=0")),
     "two writers of a table": (
         BY_KEY,
@@ -216,7 +216,7 @@ def run(folder, script, *settings):
     done = weir("--home", folder / "home", "--config", folder / "weir.cfg", folder / "script.dos")
     assert done.returncode == 0, done.stderr
     failures = sorted(line for line in done.stderr.replace(str(folder), "").splitlines() if line.startswith("weir:"))
-    stored = sum(path.stat().st_size for path in (folder / "home").rglob("out/*") if path.is_file())
+    stored = sum(path.stat().st_size for path in (folder / "home").rglob("*out/*") if path.is_file())
     return (done.stdout.splitlines(), failures), stored
 
 
@@ -253,20 +253,37 @@ def test_joined_rows_equal_single_calls(tmp_path, name):
             compare(tmp_path / f"other{number}", chance, name, output)
 
 
+WINDOW_STEP = ".timeSeriesEngine(4000, 2000, <[avg(price) as price, max(qty * 1) as qty]>, `time, false, `sym)"
+STATE_STEP = ".reactiveStateEngine(<[time, msum(price, 2) as x, prev(qty) * 2 + qty * 2 as y]>, `sym)"
+FILTER_STEP = ".map(rows -> select time, sym, apart(price, 2) as price, qty * 2 as qty from rows where price > 30)"
+RIGHT = 'g.source("b", names, types)'
+ASOF_STEP = f".asofJoinEngine({RIGHT}, <[a.price - b.price as price, a.qty + b.qty * 2 as qty]>, `sym, `time)"
+GRAPHS = {
+    "engines": WINDOW_STEP + STATE_STEP,
+    "query": FILTER_STEP,
+    "query before engines": FILTER_STEP + WINDOW_STEP + STATE_STEP,
+    "query after windows": WINDOW_STEP + ".map(above{40})",
+    "as-of join": ASOF_STEP,
+    "as-of join before an engine": ASOF_STEP + STATE_STEP,
+    "window join": f".windowJoinEngine({RIGHT}, 0:0, <[sum(b.price) as x, max(b.qty) * 2 as y]>, `sym, `time)",
+}
 GRAPH = """
+def above(least, rows) {{ return select * from rows where price > least }}
 g = createStreamGraph("g")
-last_ = g.source("a", names, types)
-  .timeSeriesEngine(4000, 2000, <[avg(price) as price, max(qty * 1) as qty]>, `time, false, `sym)
-  .reactiveStateEngine(<[time, msum(price, 2) as x, prev(qty) * 2 + qty * 2 as y]>, `sym).sink("out")
+last_ = g.source("a", names, types){steps}.sink("out", asyncWrite=false)
 g.submit()
-a = orca_table.a; b = a; out = orca_table.out; sizes = table([0] as n)
+a = orca_table.a; b = orca_table.{right}; out = orca_table.out; sizes = table([0] as n)
 """
 
 
-def test_a_graph_has_the_results_and_the_failed_rows_of_single_calls(tmp_path):
+@pytest.mark.parametrize("name", GRAPHS)
+def test_a_graph_has_the_results_and_the_failed_rows_of_single_calls(tmp_path, name):
     failed = "dump(select kind, step, row from orca_table.g_failed order by step, kind, row)\n"
+    has_sides = RIGHT in GRAPHS[name]
+    graph = GRAPH.format(steps=GRAPHS[name], right="b" if has_sides else "a")
     for number in range(2 * ROUNDS):
-        script = START + GRAPH + rows(random.Random(f"{SEED} {number}"), False) + REPORT + failed
+        script = START + graph + rows(random.Random(f"{SEED} {number}"), has_sides) + REPORT + failed
         single, single_bytes = run(tmp_path / f"single{number}", script, "disabledShortcuts=joinedRows,writerDelivery")
         joined, joined_bytes = run(tmp_path / f"joined{number}", script)
         assert joined == single
+        assert joined_bytes < single_bytes, "no rows were joined"

@@ -324,6 +324,7 @@ final class GraphWiring {
     if output != nil {
       function.orderRepair = try plan.orderRepair(at: index)
       function.checks = try resultChecks(at: index)
+      function.prepareJoining(of: try plan.inputs(of: step)[0])
     }
     let engine: EmbeddedValue = try function.makeEngine(
       name, input: try plan.inputs(of: step)[0], results: plan.shapes[index]?.columns ?? [], to: output, in: session)

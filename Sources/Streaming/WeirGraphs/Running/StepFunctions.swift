@@ -23,6 +23,7 @@ final class ScriptStep: BatchFunction {
   var orderRepair: OrderRepair?
   /// One for each receiver that converts the results.
   var checks: [ResultCheck] = []
+  private var rowwise: RowwiseFunction?
 
   init(_ engine: String, _ values: StepValues, _ variables: GraphVariables, in author: SessionContext) throws {
     guard let given = (values["func"] ?? values["name"])?.cell.function else {
@@ -43,6 +44,17 @@ final class ScriptStep: BatchFunction {
   }
 
   static func key(of variable: String, in engine: String) -> String { engine + "." + variable }
+
+  /// Finds out whether the function may get single rows together.
+  func prepareJoining(of rows: TableSnapshot) {
+    if ownKeys.isEmpty { rowwise = session.enterFromOutside { RowwiseFunction(function, over: rows, in: session) } }
+  }
+
+  var isRowwise: Bool { rowwise != nil }
+
+  func sourceRows(of resultCount: Int, in rows: TableSnapshot) throws -> [Int] {
+    try rowwise?.sourceRows(of: resultCount, in: rows, session) ?? []
+  }
 
   /// - Returns: nil if the function returns nothing.
   func call(_ rows: TableSnapshot) throws -> TableSnapshot? {

@@ -214,20 +214,22 @@ final class GraphStart {
     // The steps may fit the former columns of their tables, which the next attempt tries.
     if !mayAdaptColumns { change.rebuildsStates = false }
     if record.isSaved == isSaved { try change.resume() } else { try change.discardCheckpoint() }
-    if resumes, !entry.mayRepeatResults, change.movesSteps { try requireNoRounds(after: change.marks) }
+    if resumes, !entry.mayRepeatResults, change.movesSteps || !entry.record.definition.isCopy(of: record.definition) {
+      try requireRepeatableRounds(for: change)
+    }
     try change.check(allowsLoss: allowsLoss && mayAdaptColumns, origin)
     guard record.isSaved == isSaved else { return nil }
     try change.warnOfOtherSteps(origin)
     return change.keepsAllNames ? nil : change
   }
 
-  /// - Throws: an error with `unsavedRoundsCause` if the journal has rounds after a checkpoint.
-  private func requireNoRounds(after checkpoint: [Vector]) throws {
+  /// - Throws: an error with `unsavedRoundsCause` if the journal has rounds that the changed graph cannot repeat.
+  private func requireRepeatableRounds(for change: GraphChange) throws {
     let marks: GraphMarks = GraphMarks()
-    try marks.decode(checkpoint)
+    try marks.decode(change.marks)
     let journal: PipelineJournal = try openJournal(after: marks)
     try journal.close()
-    guard journal.hasRecordedRounds else { return }
+    guard change.movesSteps ? journal.hasRecordedRounds : journal.hasRecordedTurns else { return }
     throw KernelError(
       .value, "this change of \(entry.name) needs a checkpoint of its last rows",
       hint: "start the former graph, and stop it", cause: Self.unsavedRoundsCause)

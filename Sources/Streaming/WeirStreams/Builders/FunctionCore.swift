@@ -11,12 +11,18 @@ package protocol BatchFunction: AnyObject {
   func decode(_ columns: [Vector]) throws
   /// Nil unless the function may reorder rows before a step that needs the order of time.
   var orderRepair: OrderRepair? { get }
+  /// Whether each row gives at most one result, whatever the other rows are. Such a function has no effect.
+  var isRowwise: Bool { get }
+  /// For such a function, the index of the row from which each of so many results comes.
+  func sourceRows(of resultCount: Int, in rows: TableSnapshot) throws -> [Int]
 }
 
 extension BatchFunction {
   package func encode() -> [Vector] { [] }
   package func decode(_ columns: [Vector]) {}
   package var orderRepair: OrderRepair? { nil }
+  package var isRowwise: Bool { false }
+  package func sourceRows(of resultCount: Int, in rows: TableSnapshot) -> [Int] { Array(0..<resultCount) }
 
   /// Creates an engine that passes each batch through this function.
   /// - Parameter directory: the place of its snapshots; nil if it is only saved with other engines.
@@ -28,6 +34,7 @@ extension BatchFunction {
       name: name, kind: .function, inputs: [input],
       output: try output.map { try EngineOutput(to: $0) } ?? EngineOutput(),
       origin: WarningOrigin(session, at: .none))
+    definition.hasPureCode = isRowwise
     definition.snapshots = try EngineRequest(for: name, savingIn: directory).snapshots(in: session)
     let engine: StreamEngine = try StreamEngine(definition, FunctionCore(self, results), in: session)
     try EngineBoard.of(session).add(engine)
@@ -53,8 +60,15 @@ final class FunctionCore: EngineCore, SavedStates {
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     busySince.store(clock.monotonicNanoseconds(), ordering: .relaxed)
     defer { busySince.store(.max, ordering: .relaxed) }
-    try results.add(try function.results(for: rows))
+    let columns: [Vector] = try function.results(for: rows)
+    if results.isAttributing {
+      let kept: [Int] = try function.sourceRows(of: columns.first?.count ?? 0, in: rows)
+      results.attribute(to: Array(0..<rows.rowCount), kept: kept)
+    }
+    try results.add(columns)
   }
+
+  var ignoresBatches: Bool { function.isRowwise }
 
   func encode() throws -> [Vector] { try function.encode() }
   func decode(_ columns: [Vector]) throws { try function.decode(columns) }

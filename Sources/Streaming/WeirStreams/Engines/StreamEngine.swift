@@ -342,7 +342,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     // An engine that passes rows on may have delivered a part of the batch.
     guard !(core is any RoutingCore), lanes.isEmpty else { throw error }
     rejected?.takeBack()
-    guard rows.rowCount > 1, FailureClass(of: error) == .rejected,
+    // A row that may have been joined with others has the same error and count when it comes alone.
+    guard rows.rowCount > 1 || rejected != nil && isSelfContained && core.ignoresBatches,
+      FailureClass(of: error) == .rejected,
       rejected != nil || error.isIntegerOverflow
         || pipelineNode.hub.monitor.withLock({ pipelineNode.pipeline?.mayReplay == true })
     else {

@@ -63,9 +63,16 @@ extension Call {
       tables.append(index(of: name))
     }
     let survey: CodeSurvey = CodeSurvey(in: session)
-    for index in 0..<count where !tables.contains(index) {
-      if has(index), self[index].stringValue == nil { survey.add(self[index]) }
+    var qualifiers: [String] = []
+    for index in 0..<count where !tables.contains(index) && has(index) && self[index].stringValue == nil {
+      survey.add(self[index])
+      for item in inputs.count > 1 ? self[index].code?.items ?? [] : [] {
+        item.expression.forEachPart { part in
+          if case .member(let table, _) = part.kind, let name = table.plainName { qualifiers.append(name) }
+          return true
+        }
+      }
     }
-    return survey.isSelfContained(over: inputs, in: session)
+    return survey.isSelfContained(over: inputs, named: qualifiers, in: session)
   }
 }

@@ -26,8 +26,6 @@ final class HandlerRoute {
   /// Whether a row may give several.
   private(set) var multipliesRows: Bool = false
 
-  private static let clauses: ClauseSet = [.conditions]
-
   init(to engine: StreamEngine, input: Int, columnCount: Int) {
     self.engine = engine
     self.input = input
@@ -44,33 +42,19 @@ final class HandlerRoute {
   @inline(never) @_optimize(size)
   init?(of handler: Function, over rows: TableSnapshot, in session: SessionContext) {
     columnCount = rows.columns.count
-    let partial: PartialFunction? = handler as? PartialFunction
-    // The names in a module may mean other functions than those of the session.
-    guard let script = (partial?.target ?? handler) as? ScriptFunction, !script.name.contains(":"),
-      let (receiver, source) = Self.onlyAppend(in: script.definition, session)
+    guard let call = MessageFunction(handler), let (receiver, source) = Self.onlyAppend(in: call.definition, session),
+      let table = table(receiver, of: call, session)
     else { return nil }
-    var variables: CapturedVariables = [:]
-    for (name, value) in script.capturedValues() { variables[name] = value }
-    var open: [String] = []
-    let fixed: [EmbeddedValue] = partial?.boundValues() ?? []
-    for (index, parameter) in script.definition.parameters.enumerated() {
-      let isFixed: Bool = index < fixed.count && !fixed[index].cell.isMissing
-      variables[parameter.name.text] = isFixed ? fixed[index] : nil
-      if !isFixed { open.append(parameter.name.text) }
-    }
-    guard open.count == 1, let table = table(receiver, variables, besides: open[0], session) else { return nil }
     target = .passUnretained(table)
-    if source.plainName == open[0] { return }
-    guard case .select(let query) = source.kind, query.hasOnly(Self.clauses), let from = query.source,
-      from.columnNames.isEmpty, case .table(let read) = from.kind
-    else { return nil }
+    if source.plainName == call.message { return }
+    guard let (query, read) = source.plainQuery else { return nil }
     var columns: JoinedColumns = JoinedColumns(rows)
     var inputs: [TableSnapshot] = [rows]
-    if read.plainName != open[0] {
+    if read.plainName != call.message {
       guard let join = PlainCall(read), ["ej", "lj", "lsj"].contains(join.name), (3...4).contains(join.arguments.count),
-        session.function(named: join.name) is BuiltinFunction, join.arguments[0].plainName == open[0],
+        session.function(named: join.name) is BuiltinFunction, join.arguments[0].plainName == call.message,
         join.arguments.dropFirst(2).allSatisfy(\.isConstant),
-        let lookup = self.table(join.arguments[1], variables, besides: open[0], session), lookup !== table,
+        let lookup = self.table(join.arguments[1], of: call, session), lookup !== table,
         lookup.kind != .cached, let shape = try? lookup.columnShape()
       else { return nil }
       joined = .passUnretained(lookup)
@@ -78,12 +62,9 @@ final class HandlerRoute {
       let matched: [String] = join.arguments[join.arguments.count - 1].strings(in: session)
       multipliesRows = join.name != "lsj" && !(lookup.kind.overwrites && lookup.key?.columns == matched)
       inputs.append(shape)
-      columns = JoinedColumns(rows, open[0], shape, join.arguments[1].plainName)
+      columns = JoinedColumns(rows, call.message, shape, join.arguments[1].plainName)
     }
-    let binder: QueryBinder = QueryBinder(
-      session: session, scope: Scope(enclosing: nil, isTopLevel: true),
-      columns: QueryColumns(names: columns.names, qualifiers: columns.qualifiers))
-    guard Self.isRowwise(query, binder, variables, over: inputs, session) else { return nil }
+    guard call.isRowwise(query, over: inputs, columns, in: session) else { return nil }
   }
 
   /// Whether the names in the handler still mean the same tables and columns.
@@ -92,11 +73,9 @@ final class HandlerRoute {
     return lookup?.columnNames ?? [] == lookupNames
   }
 
-  private func table(
-    _ expression: Expression, _ variables: CapturedVariables, besides message: String, _ session: SessionContext
-  ) -> Table? {
-    guard let name = expression.plainName, name != message else { return nil }
-    if let value = variables[name] { return value.cell.table }
+  private func table(_ expression: Expression, of call: MessageFunction, _ session: SessionContext) -> Table? {
+    guard let name = expression.plainName, name != call.message else { return nil }
+    if let value = call.variables[name] { return value.cell.table }
     guard let table = session.shared.value(name)?.table else { return nil }
     named.append((name, table))
     return table
@@ -117,37 +96,10 @@ final class HandlerRoute {
         return (insert.targets[0].table, Expression(.select(query)))
       }
     }
-    guard function.ambiguity == nil, let append = call.flatMap(PlainCall.init), append.arguments.count == 2,
+    guard let append = call.flatMap(PlainCall.init), append.arguments.count == 2,
       append.name == "append!" || append.name == "tableInsert", session.function(named: append.name) is BuiltinFunction
     else { return nil }
     return (append.arguments[0], append.arguments[1])
-  }
-
-  /// Whether each row of the result follows from one row of the source alone.
-  @_optimize(size)
-  private static func isRowwise(
-    _ query: SelectStatement, _ binder: QueryBinder, _ variables: CapturedVariables, over inputs: [TableSnapshot],
-    _ session: SessionContext
-  ) -> Bool {
-    let columns: Set<String> = Set(inputs.flatMap(\.names).map { $0.lowercased() })
-    let embedding: TreeRewriter = TreeRewriter { part in
-      guard let name = part.plainName, !columns.contains(name.lowercased()) else { return nil }
-      return variables[name].map { Expression(.embedded($0), span: part.span) }
-    }
-    let survey: CodeSurvey = CodeSurvey(in: session)
-    // Without a column, the result has one row for the whole message.
-    var hasColumn: Bool = false
-    for (index, written) in (query.items.map(\.expression) + query.conditions).enumerated() {
-      if written.isStar {
-        hasColumn = true
-        continue
-      }
-      guard let expression = try? embedding.rewrite(written), binder.isOfOneRow(expression) else { return false }
-      let properties: ExpressionProperties = ExpressionProperties(expression, binder)
-      if index < query.items.count, properties.readsColumns, !properties.mayBeScalar { hasColumn = true }
-      survey.add(expression, [:])
-    }
-    return hasColumn && survey.isSelfContained(over: inputs, in: session)
   }
 }
 
@@ -170,10 +122,14 @@ extension Expression {
 
 extension CodeSurvey {
   /// Whether the code that it has visited has no effect, never waits, and reads no table and no clock.
-  /// - Parameter inputs: the tables whose columns the code may name. If there are two, their names qualify columns.
+  /// - Parameters:
+  ///   - inputs: the tables whose columns the code may name. If there are two, their names qualify columns.
+  ///   - qualifiers: such names, which in a graph are no variables.
   @inline(never) @_optimize(size)
-  func isSelfContained(over inputs: [TableSnapshot], in session: SessionContext) -> Bool {
-    let columns: Set<String> = Set(inputs.flatMap(\.names).map { $0.lowercased() })
+  func isSelfContained(
+    over inputs: [TableSnapshot], named qualifiers: [String] = [], in session: SessionContext
+  ) -> Bool {
+    let columns: Set<String> = Set((inputs.flatMap(\.names) + qualifiers).map { $0.lowercased() })
     var seen: Set<String> = []
     while let name = names.first(where: { !seen.contains($0) }) {
       seen.insert(name)

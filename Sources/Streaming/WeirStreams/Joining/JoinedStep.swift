@@ -45,7 +45,8 @@ final class JoinedStep {
     var end: Int = .max
     for other in due where other !== first {
       if let join, partner == nil, let route = other.joining.route, route.engine === join,
-        route.input != first.joining.route?.input, other.joinableRowCount() > 0, other.mayJoinRows
+        route.input != first.joining.route?.input, other.joinableRowCount() > 0, other.mayJoinRows,
+        other.progress.store == nil || other.pipelineNode.owner?.rounds.journal != nil
       {
         partner = other
       } else if other.firstArrival < end, !first.isIndependent(of: other) {

@@ -24,11 +24,15 @@ extension StreamEngine {
       && output.nextEngine?.takesJoinedRows ?? (output.table != nil)
   }
 
-  /// The same in a graph. A replay gives the rows of a round as one batch, which has to make the same writes.
+  /// The same in a graph, where a replay of the round has to make the same writes.
   var takesJoinedRounds: Bool {
-    isUnwatched && rejected != nil && core.ignoresBatches && !checksWindows.load(ordering: .relaxed)
+    isUnwatched && rejected != nil && (core.ignoresBatches || core.turnTaker != nil)
+      && !checksWindows.load(ordering: .relaxed)
       && output.nextEngine?.takesJoinedRounds ?? output.takesJoinedRounds(of: core)
   }
+
+  /// Whether it or an engine after it is a join. A replay then gets the turns of a round, and otherwise one batch.
+  var reachesJoin: Bool { engineKind.isJoin || output.nextEngine?.reachesJoin == true }
 
   /// Whether an append would wait for nothing at present.
   var isFreeToAppend: Bool {
@@ -58,7 +62,7 @@ extension StreamEngine {
         }
       }
     } catch {
-      guard rounds == nil else { return _ = try append(joined.inputs[0], input: 0) }
+      guard rounds == nil || reachesJoin else { return _ = try append(joined.inputs[0], input: 0) }
       singlesEnd = joined.all.count
     }
     var next: Int = 0
@@ -87,13 +91,14 @@ extension StreamEngine {
     var (end, isTaken): (Int, Bool) = (joined.all.count, false)
     let mark: Int = joined.failures.thrown.count
     // Only a graph counts the rows here, and it takes all messages at once.
-    try run(rowCount: inputs[0]?.rowCount ?? 0) { results in
+    try run(rowCount: inputs.reduce(0) { $0 + ($1?.rowCount ?? 0) }) { results in
       results.beginAttributing()
       defer { results.endAttributing() }
       do {
         (end, isTaken) = try compute(joined.all[first...], inputs, results)
       } catch {
-        guard rounds == nil, FailureClass(of: error) != .stop(.interruption) else { throw error }
+        guard rounds == nil || engineKind.isJoin, FailureClass(of: error) != .stop(.interruption) else { throw error }
+        rejected?.takeBack()
       }
       guard isTaken else { return }
       try rejected?.writeOrNoteFailure()

@@ -54,6 +54,42 @@ package struct JournalSource {
   }
 }
 
+/// The rows that one source has given to a recorded round.
+private struct RecordedBatch {
+  let source: Int
+  let handler: EmbeddedValue
+  let columns: [Vector]
+  /// Its byte in an entry of the kind `turns`.
+  let turn: UInt8
+
+  /// Passes the rows of a round to their engine as `JoinedMessages`.
+  /// - Returns: false, with nothing done, unless each batch goes to an input of one engine.
+  static func append(_ batches: [RecordedBatch], in turns: [UInt8]) throws -> Bool {
+    guard let engine = batches.first?.handler.cell.fedEngine else { return false }
+    var inputs: [[Vector]] = [[], []]
+    var sides: [Int?] = [nil, nil]
+    for batch in batches {
+      let input: EngineInput = batch.handler.cell.object as? EngineInput ?? EngineInput(engine, 0)
+      guard batch.handler.cell.fedEngine === engine, inputs[input.index].isEmpty else { return false }
+      inputs[input.index] = input.ownColumns(of: batch.columns)
+      sides[Int(batch.turn)] = input.index
+    }
+    var messages: [JoinedMessages.Message] = []
+    var counts: [Int] = [0, 0]
+    func addRow(of input: Int) -> Bool {
+      // A source may have lost rows.
+      guard counts[input] < inputs[input].first?.count ?? 0 else { return false }
+      messages.append(.init(input: input, rows: counts[input]..<counts[input] + 1, cause: messages.count))
+      counts[input] += 1
+      return true
+    }
+    for case let input? in turns.map({ sides[$0 == 0 ? 0 : 1] }) { _ = addRow(of: input) }
+    for input in inputs.indices { while addRow(of: input) {} }
+    try engine.append(JoinedMessages(messages, of: inputs, JoinedFailures(collecting: nil)))
+    return true
+  }
+}
+
 // The start of a graph with checkpoints: it repeats the journal, subscribes, and opens.
 extension GraphRounds {
   /// Makes engines one pipeline, whose checkpoints are asked of the first one.
@@ -92,19 +128,21 @@ extension GraphRounds {
     while let recorded = journal.recorded.popFirst() {
       try session.checkCancellation()
       let start: JournalEntry = recorded.start
-      var batches: [(source: Int, columns: [Vector])] = []
-      for index in sources.indices where start.kind == .rows && sources[index].keys.contains(start.key) {
-        let table: Table = sources[index].table
-        let offsets: Range<Int> = sources[index].retainedOffsets(of: start)
-        if table.endOffset < offsets.upperBound { try awaitRows(table, offsets.upperBound) }
-        if let columns = try sources[index].take(offsets, in: session) { batches.append((index, columns)) }
+      var batches: [RecordedBatch] = []
+      for case (let turn, let entry?) in [(UInt8(0), start), (1, recorded.turns)] where !entry.offsets.isEmpty {
+        for index in sources.indices where sources[index].keys.contains(entry.key) {
+          let table: Table = sources[index].table
+          let offsets: Range<Int> = sources[index].retainedOffsets(of: entry)
+          if table.endOffset < offsets.upperBound { try awaitRows(table, offsets.upperBound) }
+          guard let columns = try sources[index].take(offsets, in: session) else { continue }
+          batches.append(RecordedBatch(source: index, handler: sources[index].handler, columns: columns, turn: turn))
+        }
       }
       try repeatRound(recorded, of: journal, as: anchor) {
+        for batch in batches { noteOffset(sources[batch.source].next, of: sources[batch.source].keys[0]) }
+        if let turns = recorded.turns?.bytes, try RecordedBatch.append(batches, in: turns) { return }
         var branches: Branches = Branches()
-        for (index, columns) in batches {
-          noteOffset(sources[index].next, of: sources[index].keys[0])
-          try branches.serve { _ = try sources[index].handler.cell.rowTarget?.append(columns) }
-        }
+        for batch in batches { try branches.serve { _ = try batch.handler.cell.rowTarget?.append(batch.columns) } }
         if start.kind == .call { try steps[start.key]?(start.bytes) }
         try branches.throwFailure()
       }

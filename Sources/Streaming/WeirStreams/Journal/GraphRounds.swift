@@ -66,15 +66,32 @@ package final class GraphRounds: @unchecked Sendable {
   var holdsSubscriptions: Bool { journal != nil && isStarting.load(ordering: .relaxed) }
 
   /// Runs the round of a subscription.
-  func run(rows offsets: Range<Int>, of subscription: Subscription, _ body: () throws -> Void) throws {
-    let key: UInt64 = subscription.pipelineNode.key
+  /// - Parameter step: the joined step that begins with these rows.
+  func run(
+    rows offsets: Range<Int>, of subscription: Subscription, in step: JoinedStep?, _ body: () throws -> Void
+  ) throws {
+    let partner: JoinedStep.Part? = step?.parts.dropFirst().first
     try run {
-      journal?.begin(rows: offsets, of: key, runsScript: true) { subscription.upcomingOffsets(atMost: $0) }
+      guard let journal else { return nil }
+      let round: WriteRound = journal.begin(rows: offsets, of: subscription.pipelineNode.key, runsScript: true) {
+        subscription.upcomingOffsets(atMost: $0)
+      }
+      if let step, subscription.joining.route?.engine?.reachesJoin == true {
+        journal.add(
+          turns: step.order.map { $0.input == step.parts[0].input ? 0 : 1 }, rows: partner?.offsets ?? 0..<0,
+          of: partner?.subscription.pipelineNode.key ?? 0, to: round)
+      }
+      return round
     } _: {
-      subscription.roundOffset = offsets.upperBound - 1
-      noteOffset(offsets.upperBound, of: key)
+      note(offsets, of: subscription)
+      if let partner { note(partner.offsets, of: partner.subscription) }
       try body()
     }
+  }
+
+  private func note(_ offsets: Range<Int>, of subscription: Subscription) {
+    subscription.roundOffset = offsets.upperBound - 1
+    noteOffset(offsets.upperBound, of: subscription.pipelineNode.key)
   }
 
   /// Runs a round that no subscription has begun, as a visit of a node.

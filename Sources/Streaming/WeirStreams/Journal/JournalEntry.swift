@@ -10,6 +10,12 @@ struct JournalEntry {
     case call
     case note
     case end
+    /// The rows of a round are `JoinedMessages`. It has the rows of a second source, if there is one, and a byte for
+    /// each turn: 0 for a row of the first source, and 1 for one of the second.
+    case turns
+
+    var hasOffsets: Bool { self == .rows || self == .turns }
+    var beginsRound: Bool { self == .rows || self == .call }
   }
 
   let kind: Kind
@@ -30,10 +36,11 @@ struct JournalEntry {
     encoder.add(Int64(round))
     guard kind != .end else { return }
     encoder.add(key)
-    if kind == .rows {
+    if kind.hasOffsets {
       encoder.add(Int64(offsets.lowerBound))
       encoder.add(UInt32(offsets.count))
-    } else {
+    }
+    if kind != .rows {
       encoder.add(UInt32(bytes.count))
       encoder.add(bytes)
     }
@@ -50,31 +57,35 @@ extension JournalEntry {
     self.init(kind: kind, isFinished: code & Self.finishedBit != 0, round: try decoder.count())
     guard kind != .end else { return }
     key = try decoder.number()
-    if kind == .rows {
+    if kind.hasOffsets {
       let first: Int = try decoder.count()
       offsets = first..<first + Int(try decoder.number(UInt32.self))
-    } else {
-      bytes = Array(try decoder.run(Int(try decoder.number(UInt32.self))))
     }
+    if kind != .rows { bytes = Array(try decoder.run(Int(try decoder.number(UInt32.self)))) }
   }
 }
 
 /// A round of an earlier run.
 struct RecordedRound {
   var start: JournalEntry
+  var turns: JournalEntry?
   var notes: [UInt64: [UInt8]] = [:]
 }
 
 extension [RecordedRound] {
   /// Applies the next entry of a journal.
   mutating func add(_ entry: JournalEntry) {
-    guard entry.kind == .note || entry.kind == .end else {
+    guard !entry.kind.beginsRound else {
       while let latest = last, latest.start.round >= entry.round { removeLast() }
       return append(RecordedRound(start: entry))
     }
     let index: Int = (0..<count).partitionPoint { self[$0].start.round >= entry.round }
     guard index < count, self[index].start.round == entry.round else { return }
-    if entry.kind == .end { self[index].start.isFinished = true } else { self[index].notes[entry.key] = entry.bytes }
+    switch entry.kind {
+    case .end: self[index].start.isFinished = true
+    case .turns: self[index].turns = entry
+    default: self[index].notes[entry.key] = entry.bytes
+    }
   }
 }
 

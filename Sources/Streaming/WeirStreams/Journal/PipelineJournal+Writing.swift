@@ -67,7 +67,7 @@ extension PipelineJournal {
     }
     guard count > 0 else { return }
     for (key, source) in sources {
-      guard let last = taken[..<count].last(where: { $0.kind == .rows && $0.key == key }) else { continue }
+      guard let last = taken[..<count].last(where: { $0.kind.hasOffsets && $0.key == key }) else { continue }
       try source.files.sync(before: last.offsets.upperBound)
     }
     for table in unsynced { try table.sync() }

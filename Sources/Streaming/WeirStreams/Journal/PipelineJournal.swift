@@ -111,6 +111,9 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
 
   package var hasRecordedRounds: Bool { !recorded.isEmpty }
 
+  /// Whether it has a recorded round that only the same engines can repeat.
+  package var hasRecordedTurns: Bool { recorded.contains { $0.turns != nil } }
+
   /// The last round of a graph that has begun.
   package var reach: Int { state.withLock { $0.reach } }
 
@@ -155,6 +158,11 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     return WriteRound(number, of: id, in: self, runsScript: runsScript)
   }
 
+  /// Records that a round which has just begun passes its rows one by one, in turns with those of a second source.
+  func add(turns: [UInt8], rows offsets: Range<Int>, of source: UInt64, to round: WriteRound) {
+    add(JournalEntry(kind: .turns, round: round.number, key: source, offsets: offsets, bytes: turns), isStart: false)
+  }
+
   func begin(call step: UInt64, with bytes: [UInt8]) -> WriteRound {
     planned = []
     nextRound += 1
@@ -196,7 +204,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     state.withLock { own in
       if isStart { own.reach = entry.reach }
       own.pending.append(entry)
-      if entry.kind == .note { own.pending[own.pending.count - 1].reach = own.reach }
+      if !entry.kind.beginsRound { own.pending[own.pending.count - 1].reach = own.reach }
       own.entryCount += 1
       neededEntry.store(own.entryCount, ordering: .releasing)
     }

@@ -314,7 +314,7 @@ extension StreamHub {
       case .joined(let joined):
         rows = joined.parts[0].handledRows
         try progress.handle(upTo: joined.parts[0].offsets.upperBound - 1, as: node) {
-          try subscription.runRound(joined.parts[0].offsets) { try subscription.runner.handle(joined) }
+          try subscription.runRound(joined.parts[0].offsets, in: joined) { try subscription.runner.handle(joined) }
         }
       case .tick(let offset):
         try subscription.runner.handle(WaitingRows(try MessageBlock(without: subscription.table, offset: offset)))

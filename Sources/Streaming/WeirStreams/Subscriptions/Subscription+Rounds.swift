@@ -7,8 +7,8 @@ import WeirTables
 // The calls of a handler as rounds of a graph, or of the subscription's own journal.
 extension Subscription {
   /// Runs the handler of the rows at some offsets.
-  func runRound(_ offsets: Range<Int>, _ handle: () throws -> Void) throws {
-    if let rounds = pipelineNode.owner?.rounds { return try rounds.run(rows: offsets, of: self, handle) }
+  func runRound(_ offsets: Range<Int>, in step: JoinedStep? = nil, _ handle: () throws -> Void) throws {
+    if let rounds = pipelineNode.owner?.rounds { return try rounds.run(rows: offsets, of: self, in: step, handle) }
     guard let journal, let round = beginRound(offsets, in: journal) else { return try handle() }
     var isComplete: Bool = false
     defer {

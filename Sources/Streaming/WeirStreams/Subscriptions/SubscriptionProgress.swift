@@ -78,7 +78,7 @@ final class SubscriptionProgress: @unchecked Sendable {
   }
 
   /// Notes rows that the call of another subscription has handled.
-  /// - Precondition: it stores no offsets.
+  /// - Precondition: only the checkpoints of a graph store its offsets.
   func skip(to offset: Int) { handledOffset.store(offset, ordering: .relaxed) }
 
   /// Runs the handler of the rows up to an offset.
