@@ -290,3 +290,9 @@ class FollowingHistory:
 
 def test_following_graphs_agree_with_their_histories() -> None:
     print(running.check(FollowingHistory, OPERATIONS, HISTORIES))
+
+
+def test_a_table_that_a_former_leader_creates_late_is_kept(monkeypatch) -> None:
+    monkeypatch.setattr(running, "STEPS", 10)
+    outcome = running.run(FollowingHistory, 2255)
+    assert not isinstance(outcome, running.Failure), str(outcome)
