@@ -114,16 +114,14 @@ private enum RowWriter {
     if indexes.unique.holdsIntegers, let place = snapshot.columnIndex(key.columns[0]) {
       guard case .integer(let number)? = PointKey(values[place], of: snapshot.columns[place].type) else { return nil }
       if let row = indexes.unique.lastRow(withInteger: number, rowCount: snapshot.rowCount) {
-        try overwrite(row, with: values, in: &snapshot) { $0 == place }
-        return 0
+        return try overwrite(row, with: values, in: &snapshot) { $0 == place }
       }
       guard indexes.unique.hasRoom(forInteger: number, at: snapshot.rowCount) else { return nil }
     } else {
       let places = try key.indices(in: snapshot)
       guard let keys = pointKeys(values, places, snapshot) else { return nil }
       if let row = indexes.unique.row(withKey: keys, at: places, in: snapshot.columns, rowCount: snapshot.rowCount) {
-        try overwrite(row, with: values, in: &snapshot) { places.contains($0) }
-        return 0
+        return try overwrite(row, with: values, in: &snapshot) { places.contains($0) }
       }
       guard snapshot.rowCount < indexes.unique.capacity else { return nil }
     }
@@ -280,9 +278,11 @@ private enum RowWriter {
     snapshot.rowCount = before + count
   }
 
+  /// - Returns: the number of added rows; nil, with nothing done, where the write needs `SpareColumns`.
   private static func overwrite(
     _ row: Int, with values: UnsafePointer<Cell>, in snapshot: inout TableSnapshot, isKey: (Int) -> Bool
-  ) throws {
+  ) throws -> Int? {
+    guard !SpareColumns.pay(forRows: snapshot.rowCount) else { return nil }
     // All that can fail comes first: the copies of what others hold.
     for place in snapshot.columns.indices where !isKey(place) {
       own(&snapshot.columns[place])
@@ -291,6 +291,7 @@ private enum RowWriter {
       }
     }
     for place in snapshot.columns.indices where !isKey(place) { try snapshot.columns[place].set(row, values[place]) }
+    return 0
   }
 
   /// A header that others hold is left to them.

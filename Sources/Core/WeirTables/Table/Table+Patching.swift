@@ -23,16 +23,16 @@ package struct RowPatch {
     return try RowChanges(operation, of: snapshot, overwriting: rows, after: after)
   }
 
-  func apply(to snapshot: inout TableSnapshot, at row: Int? = nil) throws {
+  func apply(to snapshot: inout TableSnapshot, at row: Int? = nil, _ spares: SpareColumns? = nil) throws {
     let overwrite = RowOverwrite(pairs: rows.indices.map { (row ?? rows[$0], $0) })
-    for (place, _) in columns { try RowOverwrite.prepare(&snapshot.columns[place]) }
-    for (place, values) in columns { try overwrite.write(values, to: snapshot.columns[place]) }
+    try RowOverwrite.prepare(columns.map { $0.place }, of: &snapshot, spares)
+    for (place, values) in columns { try overwrite.write(values, to: place, of: snapshot, spares) }
   }
 }
 
 extension Table {
-  /// Whether rows may be changed in place: no sink and no older version needs the old values.
-  package var isPatched: Bool { sink == nil && kind != .multiVersion && !hasColumnsWithoutNulls }
+  /// Whether rows may be changed in place: no sink needs the old values.
+  package var isPatched: Bool { sink == nil && !hasColumnsWithoutNulls }
 
   /// As `update`, with a fast path for a change of few rows.
   /// - Parameter change: changes the snapshot and gives nil, or leaves it unchanged and gives the patch to write. A
@@ -54,7 +54,11 @@ extension Table {
       // There was no sink when the rows were chosen.
       guard sink == nil else { return try publishChange(operation) { try patch.apply(to: &$0) } }
       let change = isObserved ? try patch.change(operation, of: snapshot) : nil
-      try changeInPlace(announcing: change) { try patch.apply(to: &$0) }
+      let spares = takeSpares()
+      try changeInPlace(announcing: change) { snapshot in
+        try patch.apply(to: &snapshot, spares)
+        snapshot.version = snapshot.version?.next()
+      }
     }
   }
 
@@ -76,10 +80,11 @@ extension Table {
       else { return false }
       try Interruption.check()
       guard !patch.rows.isEmpty else { return true }
+      let spares = takeSpares()
       try changeInPlace { snapshot in
         // Readers may have closed gaps since.
         if case .at(let place) = try snapshot.row(withKey: values, count: count) {
-          try patch.apply(to: &snapshot, at: place)
+          try patch.apply(to: &snapshot, at: place, spares)
         }
       }
       return true

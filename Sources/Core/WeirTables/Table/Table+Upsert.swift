@@ -74,7 +74,8 @@ extension Table {
         return try publishChange(announced) { try upsert(columns, into: &$0, ignoresNull: ignoresNull) }
       }
       let (plan, change) = try announcedPlan(columns, announced, ignoresNull: ignoresNull)
-      return try changeInPlace(announcing: change) { try plan.carryOut(on: &$0, ignoresNull: ignoresNull) }
+      let spares = takeSpares()
+      return try changeInPlace(announcing: change) { try plan.carryOut(on: &$0, ignoresNull: ignoresNull, spares) }
     }
   }
 
@@ -191,7 +192,9 @@ private struct UpsertPlan {
   }
 
   /// - Returns: how many rows were added, and in how many of the table at least one value was written.
-  func carryOut(on snapshot: inout TableSnapshot, ignoresNull: Bool) throws -> (inserted: Int, updated: Int) {
+  func carryOut(
+    on snapshot: inout TableSnapshot, ignoresNull: Bool, _ spares: SpareColumns? = nil
+  ) throws -> (inserted: Int, updated: Int) {
     let before = snapshot.rowCount
     try appendAdded(to: &snapshot)
     let updated: Int
@@ -200,14 +203,14 @@ private struct UpsertPlan {
       try Interruption.check()
       // Overwritten rows cannot be restored, so the steps that can be interrupted come first: copies and the index.
       let changed: [Int] = overwritten.pairs.isEmpty ? [] : snapshot.columns.indices.filter { !keyPlaces.contains($0) }
-      for column in changed { try RowOverwrite.prepare(&snapshot.columns[column]) }
+      try RowOverwrite.prepare(changed, of: &snapshot, spares)
       if !added.isEmpty {
         snapshot.index = try indexes.adding(
           keyPlaces.map { snapshot.columns[$0] }, from: before, to: before + added.count)
       } else if snapshot.index == nil {
         snapshot.index = indexes
       }
-      updated = try overwrite(changed, in: &snapshot, before, ignoresNull)
+      updated = try overwrite(changed, in: &snapshot, before, ignoresNull, spares)
     } catch {
       snapshot.columns = snapshot.columns.map { $0.slice(0, before) }
       throw error
@@ -224,12 +227,12 @@ private struct UpsertPlan {
 
   /// - Parameter changed: the indices of the columns to write, which are prepared.
   private func overwrite(
-    _ changed: [Int], in snapshot: inout TableSnapshot, _ before: Int, _ ignoresNull: Bool
+    _ changed: [Int], in snapshot: inout TableSnapshot, _ before: Int, _ ignoresNull: Bool, _ spares: SpareColumns?
   ) throws -> Int {
     guard !changed.isEmpty else { return 0 }
     do {
       for column in changed {
-        try overwritten.write(rows[column], to: snapshot.columns[column], ignoresNull: ignoresNull)
+        try overwritten.write(rows[column], to: column, of: snapshot, spares, ignoresNull: ignoresNull)
       }
     } catch {
       // The index has the appended rows, which the caller removes.

@@ -53,6 +53,8 @@ package final class Table: HeapObject, Sendable {
   private nonisolated(unsafe) var gaps: [Int] = []
   /// Nil unless a transaction has the lock. Read and written behind the gate.
   private nonisolated(unsafe) var committed: CommittedVersion?
+  /// Accessed by the thread that holds the lock.
+  private nonisolated(unsafe) var spares: SpareColumns?
   private let gate = ReaderGate()
   private let sharing = Atomic(false)
   private let hasSeveralUsers = Atomic(false)
@@ -384,6 +386,7 @@ package final class Table: HeapObject, Sendable {
       epoch = nil
     }
     next.checkInvariants()
+    spares?.keep(for: next.columns)
     let version = next.version?.next()
     write { present in
       if next.names != present.names { forgetNames() }
@@ -498,6 +501,13 @@ package final class Table: HeapObject, Sendable {
     return result
   }
 
+  /// The spare columns for rows that are about to be overwritten in place; nil outside a transaction.
+  /// - Precondition: the lock is held.
+  func takeSpares() -> SpareColumns? {
+    spares = SpareColumns.pay(forRows: rowCount) ? spares ?? SpareColumns() : nil
+    return spares
+  }
+
   /// Overwrites values without the writers' lock, while no task holds it and nobody watches changes. A writer that
   /// takes the lock meanwhile waits at the gate for its snapshot.
   /// - Parameter change: leaves columns and index where they are; gives false when it did nothing.
@@ -518,6 +528,7 @@ package final class Table: HeapObject, Sendable {
   /// - Returns: false, with nothing done, when the columns are of a kind that has no gaps.
   /// - Precondition: the lock is held for the change.
   func leaveGaps(announcing announced: RowChanges? = nil, _ choose: (TableSnapshot) throws -> [Int]) throws -> Bool {
+    spares = nil
     let isDone = try gate.write {
       let rows = try choose(present)
       guard !rows.isEmpty else { return true }

@@ -5,7 +5,7 @@ import WeirHost
 @usableFromInline
 package final class StringVector: Vector, @unchecked Sendable {
   /// The references, as a vector of LONG; `raw` is its memory.
-  private var references: FixedVector
+  private(set) var references: FixedVector
   @usableFromInline package private(set) var arena: StringArena
 
   /// `count` null strings of STRING or BLOB.
