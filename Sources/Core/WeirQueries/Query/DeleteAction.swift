@@ -82,7 +82,7 @@ final class DeleteAction: Action {
     if let table = table as? DatabaseTable { return try delete(from: table, choosing: choose, frame) }
     try table.update(.delete, choosing: choose) { snapshot in
       let chosen = try chosenRows(of: SourceRows(snapshot, name: qualifier), isPartitioned: true, frame)
-      let kept = Self.rows(below: snapshot.rowCount, without: chosen)
+      let kept = chosen.map { RowOrder.rows(below: snapshot.rowCount, without: $0) } ?? []
       frame.session.matchedRowCount = snapshot.rowCount - kept.count
       return kept
     }
@@ -97,21 +97,14 @@ final class DeleteAction: Action {
     try table.edit(.delete, choosing: choose) { editor in
       if source == nil { try editor.narrow { try plans.narrowed($0, name: qualifier, frame) } }
       let change = StoredChange(editor, name: qualifier, plans, frame) { partition, rows, _ in
-        let kept = Self.rows(below: partition.rowCount, without: rows)
-        count += partition.rowCount - kept.count
-        return .keep(kept)
+        // A join may meet a row several times.
+        let gone: [Int]? = rows?.reduce(into: []) { if $0.last != $1 { $0.append($1) } }
+        count += gone?.count ?? partition.rowCount
+        return .delete(gone)
       }
       try change.run(isJoined: source != nil) { rows, _ in ([], try chosenRows(of: rows, isPartitioned: true, frame)) }
     }
     frame.session.matchedRowCount = count
-  }
-
-  /// - Parameter gone: nil for all rows.
-  private static func rows(below count: Int, without gone: [Int]?) -> [Int] {
-    guard let gone else { return [] }
-    var isGone = [Bool](repeating: false, count: count)
-    for row in gone where row >= 0 { isGone[row] = true }
-    return isGone.indices.filter { !isGone[$0] }
   }
 
   /// The rows of the table that go; nil for all. In a join a row can be met more than once, and -1 stands for none.

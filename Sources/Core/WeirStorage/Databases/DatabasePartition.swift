@@ -189,6 +189,24 @@ extension Vector {
     return vector
   }
 
+  /// Some runs of the elements, one after the other; nil for a vector whose elements differ in their width.
+  func joining(_ runs: [Range<Int>]) throws -> Vector? {
+    if let symbols = self as? SymbolVector {
+      guard let codes = try symbols.codes.joining(runs) as? FixedVector else { return nil }
+      return SymbolVector(codes: codes, dictionary: symbols.dictionary)
+    }
+    guard let all = self as? FixedVector else { return nil }
+    let joined: FixedVector = try FixedVector(type, count: runs.reduce(0) { $0 + $1.count }, scale: scale)
+    let width: Int = storage.width
+    var next: UnsafeMutableRawPointer = joined.raw
+    for run in runs {
+      next.copyMemory(from: all.raw + run.lowerBound * width, byteCount: run.count * width)
+      next += run.count * width
+    }
+    withExtendedLifetime(all) {}
+    return joined
+  }
+
   /// The elements of a LONG vector. They are valid while the vector lives.
   var positions: UnsafeBufferPointer<Int> { UnsafeBufferPointer(start: pointer(Int.self), count: count) }
 

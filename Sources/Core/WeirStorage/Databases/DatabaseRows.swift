@@ -85,6 +85,7 @@ final class DatabaseRows: PartitionRows {
 
   private func merged(_ index: Int) throws -> Vector {
     func gather() throws -> Vector {
+      if let runs = try currentRuns(), let values = try stored(index).joining(runs) { return values }
       let order = try mergedOrder()
       return try withExtendedLifetime(order) { try stored(index).gather(order.positions, SerialThreads()) }
     }
@@ -102,6 +103,18 @@ final class DatabaseRows: PartitionRows {
     return try (shared as? StringVector)?.withOwnArena() ?? gather()
   }
 
+  private var chosenRanges: [[Range<Int>]] {
+    chosen.indices.map { chosen[$0] ?? [0..<partition.segments[$0].rowCount] }
+  }
+
+  /// The rows as runs of the stored ones that are read, if they only skip deleted rows; otherwise nil.
+  private func currentRuns() throws -> [Range<Int>]? {
+    guard let superseded, superseded.keepsOrder, case let ranges = chosenRanges,
+      definition.sortColumns.isEmpty || ranges[0].reduce(0, { $0 + $1.count }) == storedCount
+    else { return nil }
+    return try superseded.runs(among: ranges)
+  }
+
   private func mergedOrder() throws -> Vector {
     if let known = order.withLock({ $0 }) { return known }
     let found = try sharesColumns ? partition.derived.column([], computeOrder) : computeOrder()
@@ -110,7 +123,7 @@ final class DatabaseRows: PartitionRows {
   }
 
   private func computeOrder() throws -> Vector {
-    let ranges = chosen.indices.map { chosen[$0] ?? [0..<partition.segments[$0].rowCount] }
+    let ranges = chosenRanges
     let current = try superseded?.currentRows(among: ranges)
     let sortedCount: Int = ranges[0].reduce(0) { $0 + $1.count }
     if let current, definition.sortColumns.isEmpty || sortedCount == storedCount { return try .positions(current) }
@@ -121,6 +134,13 @@ final class DatabaseRows: PartitionRows {
   /// The indices of some rows among the stored rows that are read.
   private func storedIndices(of positions: [Int]) throws -> [Int] {
     guard isMerged else { return positions }
+    if let runs = try currentRuns() {
+      let ends: [Int] = runs.reduce(into: []) { $0.append(($0.last ?? 0) + $1.count) }
+      return positions.map { row in
+        let run: Int = ends.partitionPoint(where: { $0 <= row })
+        return runs[run].upperBound - (ends[run] - row)
+      }
+    }
     let order = try mergedOrder()
     let indices = order.positions
     return withExtendedLifetime(order) { positions.map { indices[$0] } }
@@ -149,7 +169,10 @@ final class DatabaseRows: PartitionRows {
     if let value = definition.constantColumn(index, partition.labels, reader.levels, count: storedCount) {
       return try value()
     }
-    if chosen.count == 1 { return try reader.column(index, of: partition.segments[0], in: chosen[0]) }
+    // A delta that only deletes has no rows.
+    if partition.segments.dropFirst().allSatisfy({ $0.rowCount == 0 }) {
+      return try reader.column(index, of: partition.segments[0], in: chosen[0])
+    }
     let column = definition.columns[index]
     guard column.type == .symbol, chosen.allSatisfy({ $0 == nil }) else { return try joined(index) }
     return try partition.derived.column([column.number]) { try joined(index) }

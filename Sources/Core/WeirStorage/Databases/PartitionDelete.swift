@@ -8,8 +8,8 @@ struct PartitionDelete {
   let place: Int
   /// The rows that the statement has read: all, or those of some blocks.
   let source: DatabaseRows
-  /// The rows of `source` that stay, ascending.
-  let kept: [Int]
+  /// The rows of `source` that go: ascending, or nil for all.
+  let deleted: [Int]?
 
   /// A partition has at least this many rows for each deleted row that its files still hold.
   private static let rowsPerDeletedMin: Int = 16
@@ -17,30 +17,25 @@ struct PartitionDelete {
   private var partition: DatabasePartition { view.partitions[place] }
 
   func run(_ write: inout PartitionWrite) throws {
-    guard kept.count < source.rowCount else { return }
+    guard deletedCount > 0 else { return }
     if isDelta {
       let none: [Vector] = try view.definition.columns.map { try $0.nulls(0) }
       let delta: RowDelta = RowDelta(deletedSlots: try deletedSlots().sorted(), columns: none)
       return try write.add(delta, to: partition.labels, width: 0)
     }
-    try write.keep(source.rowCount < partition.rowCount ? try allKeptRows() : kept, of: view, place)
+    guard source.rowCount == partition.rowCount else { return try write.keep(try allKeptRows(), of: view, place) }
+    try write.keep(deleted.map { RowOrder.rows(below: source.rowCount, without: $0) } ?? [], of: view, place)
   }
 
+  private var deletedCount: Int { deleted?.count ?? source.rowCount }
+
   private var isDelta: Bool {
-    let deletedCount: Int = partition.deletedCount + source.rowCount - kept.count
-    return !view.definition.sortColumns.isEmpty && partition.rowCount >= 2 * PackedColumn.blockRows
-      && deletedCount * Self.rowsPerDeletedMin <= partition.rowCount
+    !view.definition.sortColumns.isEmpty && partition.rowCount >= 2 * PackedColumn.blockRows
+      && (partition.deletedCount + deletedCount) * Self.rowsPerDeletedMin <= partition.rowCount
   }
 
   private func deletedSlots() throws -> [Int] {
-    var rows: [Int] = []
-    var next: Int = 0
-    for row in kept {
-      if next < row { rows += next..<row }
-      next = row + 1
-    }
-    rows += next..<source.rowCount
-    return try source.storedRows(at: rows).map { $0.slot }
+    try source.storedRows(at: deleted ?? Array(0..<source.rowCount)).map { $0.slot }
   }
 
   /// The rows of the whole partition that stay, with those of the blocks that the statement has not read.

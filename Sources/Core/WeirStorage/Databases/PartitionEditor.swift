@@ -2,8 +2,8 @@ import WeirTables
 
 /// The change of one partition.
 package enum PartitionEdit {
-  /// The rows that stay, ascending.
-  case keep([Int])
+  /// The rows that go: ascending, or nil for all.
+  case delete([Int]?)
   /// New values of columns, by their index, and the rows in which they may differ: ascending, or nil for all.
   case replace([Int: Vector], rows: [Int]?)
 }
@@ -11,7 +11,7 @@ package enum PartitionEdit {
 /// Rewrites partitions of a table on disk one by one. Readers see none of the changes before all are committed.
 ///
 ///     try table.edit(.delete, choosing: { $0.all }) { editor in
-///       for partition in editor.partitions { try editor.change(partition) { _ in .keep([0]) } }
+///       for partition in editor.partitions { try editor.change(partition) { _ in .delete([0]) } }
 ///     }
 package final class PartitionEditor {
   /// The partitions that are locked for the change, ascending.
@@ -47,8 +47,8 @@ package final class PartitionEditor {
     let isNarrowed: Bool = before.rowCount(of: partition) < before.partitions[partition].rowCount
     let source: DatabaseRows = try isNarrowed ? before.openedRows(of: partition) : before.rows(of: partition)
     switch try edit(source) {
-    case .keep(let rows):
-      try PartitionDelete(view: before, place: partition, source: source, kept: rows).run(&write)
+    case .delete(let rows):
+      try PartitionDelete(view: before, place: partition, source: source, deleted: rows).run(&write)
     case .replace(let columns, let rows):
       try PartitionUpdate(view: before, place: partition, source: source, columns: columns, rows: rows).run(&write)
     }
@@ -92,7 +92,7 @@ extension DatabaseTable {
         let rows = start..<start + view.rowCount(of: partition)
         start = rows.upperBound
         try editor.change(partition) { _ in
-          if kept != nil { return .keep(RowOrder.take(rows, from: &rest)) }
+          if kept != nil { return .delete(RowOrder.rows(below: rows.count, without: RowOrder.take(rows, from: &rest))) }
           return .replace(
             changed.reduce(into: [:]) { $0[$1] = next.columns[$1].slice(rows.lowerBound, rows.count) }, rows: nil)
         }

@@ -86,6 +86,16 @@ struct SupersededRows: Sendable {
     return current
   }
 
+  /// Whether the current rows are in the order of their slots, because no delta replaces a row.
+  var keepsOrder: Bool { segments.allSatisfy { $0.replacingCount == 0 } }
+
+  /// The runs of current rows among the chosen ones, as indices into the chosen rows.
+  func runs(among chosen: [[Range<Int>]]) throws -> [Range<Int>] {
+    var runs: [Range<Int>] = []
+    try forEachRun(in: chosen) { _, rows, first in if !rows.isEmpty { runs.append(first..<first + rows.count) } }
+    return runs
+  }
+
   /// Calls `body` for each run of chosen rows that are not superseded, with the index of its first row among them.
   @inline(never)
   private func forEachRun(

@@ -34,6 +34,13 @@ package enum RowOrder {
     return taken.map { $0 - range.lowerBound }
   }
 
+  /// The rows of a table that remain without some others, which may repeat. -1 stands for none.
+  package static func rows(below count: Int, without gone: [Int]) -> [Int] {
+    var isGone = [Bool](repeating: false, count: count)
+    for row in gone where row >= 0 { isGone[row] = true }
+    return isGone.indices.filter { !isGone[$0] }
+  }
+
   /// By a bit for each row that is there.
   /// - Returns: false, with the rows as they were, when one comes twice.
   private static func sortDifferent(_ rows: inout [Int], below bound: Int) -> Bool {
