@@ -133,6 +133,87 @@ import WeirTables
     #expect(seen == [before, after])
   }
 
+  /// Small writes go to a log, and the others end it. Partitions 4 and 5 begin in the log.
+  private static let series: [@Sendable (DatabaseTable) throws -> Void] = [
+    changes[0], changes[0], { try $0.append(rows([4, 1], [40, 15])) }, changes[6], changes[0], changes[0], changes[5],
+    changes[0], { try $0.append(rows([5], [50])) }, changes[0], changes[7],
+  ]
+
+  private static func states(_ sortColumns: [String]) throws -> [String] {
+    let example = try make(on: MemoryDisk(), sortColumns: sortColumns)
+    return try [contents(example)]
+      + series.map { change in
+        try change(example)
+        return try contents(example)
+      }
+  }
+
+  /// The next process reads the rows and writes, and then loses power too.
+  @Test(arguments: [[String](), ["v"]], [false, true])
+  func crashesKeepAllLoggedWrites(sortColumns: [String], isKill: Bool) throws {
+    let states = try Self.states(sortColumns)
+    for step in stride(from: 1, to: .max, by: Sample.count(1, small: 5)) {
+      let memory = MemoryDisk()
+      try autoreleased { _ = try Self.make(on: memory, sortColumns: sortColumns) }
+      memory.inject(DiskFaults(lastChange: step))
+      var count = 0
+      do {
+        let table = try Self.open(on: memory)
+        for change in Self.series {
+          try change(table)
+          count += 1
+        }
+      } catch let error as KernelError { #expect(error.kind == .io, "\(error.text)") }
+      if isKill { memory.inject(DiskFaults()) } else { memory.losePower(seed: UInt64(step)) }
+      var left = ""
+      try autoreleased {
+        let table = try Self.open(on: memory)
+        left = try Self.contents(table)
+        #expect(states[count...].prefix(2).contains(left), "step \(step) left \(left)")
+        _ = try table.database.add(values: Self.ints([6]), at: 0)
+      }
+      memory.losePower(seed: UInt64(step))
+      #expect(try Self.contents(try Self.open(on: memory)) == left, "step \(step)")
+      if count == Self.series.count { return }
+    }
+  }
+
+  @Test(arguments: [1, 2, 3]) func refusedCallsOfALogChangeNothing(failingCount: Int) throws {
+    let states = try Self.states([])
+    for step in stride(from: 1, to: .max, by: Sample.count(1, small: 5)) {
+      let memory = MemoryDisk()
+      var isLast = false
+      var expected = states[0]
+      try autoreleased {
+        let table = try Self.make(on: memory)
+        memory.inject(DiskFaults(failingChange: step, failingCount: failingCount))
+        for (index, change) in Self.series.enumerated() {
+          while try Self.contents(table) == states[index] {
+            do { try change(table) } catch let error as KernelError {
+              #expect(try error.text.contains("outcome is unknown") || Self.contents(table) == states[index])
+            }
+          }
+          expected = states[index + 1]
+          #expect(try Self.contents(table) == expected, "step \(step)")
+          #expect(try Self.contents(DatabaseTable(opening: 1, in: table.database)) == expected, "step \(step)")
+        }
+        isLast = memory.changeCount < step
+      }
+      memory.inject(DiskFaults())
+      #expect(try Self.contents(try Self.open(on: memory)) == expected, "step \(step)")
+      if isLast { return }
+    }
+  }
+
+  @Test func aLoggedWriteIsOneWriteAndOneSync() throws {
+    let memory = MemoryDisk()
+    let table = try Self.make(on: memory)
+    memory.inject(DiskFaults())
+    let before = memory.changeCount
+    try Self.changes[0](table)
+    #expect(memory.changeCount - before == 2)
+  }
+
   /// The spare copy that a crash leaves has all its files, also after the sweep of the next process.
   @Test(arguments: [0, 3, 5]) func theSpareManifestNamesNoMissingFile(change: Int) throws {
     let example = try Self.make(on: MemoryDisk())

@@ -119,7 +119,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
     let endings = sessions.flatMap { session in
       inTask(of: session) {
         defer { session.site.jobs.cancelAll() }
-        return session.site.services.finish(isWanted: isWanted && !client.cancellation.isRequested)
+        return session.site.finish(isWanted: isWanted && !client.cancellation.isRequested)
       }
     }
     return (deadlocks + endings).map(ending) + sessions.flatMap(takeJobFailures)

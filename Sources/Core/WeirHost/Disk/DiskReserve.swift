@@ -27,6 +27,8 @@ package final class DiskReserve: Sendable {
     var bytesUntilCheck: Int = 0
     /// The sizes of large manifests, by path.
     var manifests: [String: Int] = [:]
+    /// The most that one table has held.
+    var heldBytes: Int = 0
     /// The used bytes of the files that grow ahead of their contents, by inode.
     var usedBytes: [UInt64: Int] = [:]
 
@@ -34,7 +36,8 @@ package final class DiskReserve: Sendable {
 
     var fullSize: Int {
       // A commit writes a manifest into that of its database, and each of them has a spare copy.
-      return min(DiskReserve.sizes.lowerBound + 4 * manifests.values.reduce(0, +), DiskReserve.sizes.upperBound)
+      let needed: Int = 4 * manifests.values.reduce(0, +) + 2 * heldBytes
+      return min(DiskReserve.sizes.lowerBound + needed, DiskReserve.sizes.upperBound)
     }
   }
 
@@ -91,8 +94,18 @@ package final class DiskReserve: Sendable {
   /// Makes the reserve large enough for replacing a manifest.
   package func cover(manifest: String) {
     guard state.withLock({ $0.isOpen }), let size = Self.status(of: manifest)?.st_size, size > 4096 else { return }
+    cover { $0.manifests[manifest] = Int(size) }
+  }
+
+  /// Makes the reserve large enough for storing the files that the log of a table holds.
+  package func cover(heldBytes: Int) {
+    guard state.withLock({ $0.isOpen && heldBytes > $0.heldBytes }) else { return }
+    cover { $0.heldBytes = heldBytes }
+  }
+
+  private func cover(_ need: (inout State) -> Void) {
     change { state in
-      state.manifests[manifest] = Int(size)
+      need(&state)
       if state.wantedSize > 0 { state.wantedSize = max(state.wantedSize, state.fullSize) }
       refill(&state)
     }

@@ -86,6 +86,13 @@ package final class Site: Sendable {
   /// From 1 on.
   func makeSessionNumber() -> Int { sessionCount.add(1, ordering: .relaxed).newValue }
 
+  /// Ends the services, and then the logs of the `dfs://` tables to which they may have written.
+  package func finish(isWanted: Bool) -> [ScriptError] {
+    let failures: [ScriptError] = services.finish(isWanted: isWanted)
+    catalog.withLock { $0 }?.closeLogs()
+    return failures
+  }
+
   /// Stops what runs beside the sessions, writes what waits for the disk, and lets go of files and shared objects.
   /// Called when the last session has ended. The memory and the lock of the home are released here, because a closed
   /// session, or a job that has not stopped yet, may keep the site itself.
@@ -93,7 +100,7 @@ package final class Site: Sendable {
     schedules.removeAll()
     retention.stop()
     jobs.cancelAll()
-    let failures = host.threads.asTask { services.finish(isWanted: false) }
+    let failures = host.threads.asTask { finish(isWanted: false) }
     for failure in failures { settings.notify("weir: \(failure.text)") }
     closed.store(true, ordering: .releasing)
     shared.removeAll()

@@ -20,8 +20,14 @@ final class DatabaseCheck {
 
   /// Nil for a table that has been dropped meanwhile.
   private func version(of table: Int) throws -> DatabaseTableVersion? {
+    var version: DatabaseTableVersion? = try version(beforeLogOf: table)
+    try version?.applyLog(of: table, in: path, on: disk)
+    return version
+  }
+
+  private func version(beforeLogOf table: Int) throws -> DatabaseTableVersion? {
     guard let state = try state(), state.tables.values.contains(table) else { return nil }
-    return try DatabaseTableVersion(of: table, state, in: path, on: disk)
+    return try DatabaseTableVersion(beforeLogOf: table, state, in: path, on: disk)
   }
 
   func run() throws {
@@ -80,9 +86,9 @@ final class DatabaseCheck {
     let copy: SpareManifest = SpareManifest(of: file, on: disk)
     var found: DatabaseTableVersion?
     try check.attempt(of: owner) {
-      found = try version(of: table)
+      found = try version(beforeLogOf: table)
     } rescue: { [self] rescue in
-      if try check.repair(copy, rescue, read: { found = try version(of: table) }) { return }
+      if try check.repair(copy, rescue, read: { found = try version(beforeLogOf: table) }) { return }
       var next = try state()
       next?.tables[name] = nil
       next?.pending[table] = nil
@@ -90,10 +96,20 @@ final class DatabaseCheck {
       try Database.removeFiles(of: table, in: path, on: disk)
       try rescue.leaveOut(consequence: "lost with all its partitions")
     }
+    var isChanged = false
+    if found?.logBase != nil {
+      try check.attempt(of: owner) {
+        found = try version(beforeLogOf: table)
+        try found?.applyLog(of: table, in: path, on: disk)
+      } rescue: { rescue in
+        rescue.report("lost its latest small writes, because \(rescue.reason)")
+        isChanged = true
+      }
+    }
+    for log in try Database.logs(of: table, in: path, on: disk) { check.cover(log) }
     guard var next = found else { return }
     try check.checkSpare(copy, of: owner)
     let levels: [DatabaseLevel] = try check.rescue.map { try completeScheme(for: next, $0) } ?? []
-    var isChanged = false
     for partition in next.partitions.all {
       let place = owner + (partition.path.isEmpty ? "" : ", partition /\(partition.path)")
       var bad = try damagedSegments(of: partition, in: table, owner: place)
@@ -111,7 +127,10 @@ final class DatabaseCheck {
       rescue.report("\(remains.loss), because \(rescue.reason)")
       isChanged = true
     }
-    if isChanged { try next.write(to: file, on: disk) }
+    guard isChanged else { return }
+    try next.leaveLog(on: disk)
+    try next.write(to: file, on: disk)
+    for log in try Database.logs(of: table, in: path, on: disk) { try disk.remove(log) }
   }
 
   private func damagedSegments(of partition: DatabasePartition, in table: Int, owner: String) throws -> [Int] {

@@ -123,6 +123,8 @@ struct PartitionRescue {
 
   private func merged(in folder: PartitionFolder, _ nextFile: inout Int) throws -> DatabaseSegment {
     var files: [Int: DatabaseFile] = [:]
+    // A partition whose files are held has no directory yet.
+    try onDisk { try folder.disk.makeDurableDirectories(folder.path) }
     for (index, column) in reader.definition.columns.enumerated() {
       guard intact.contains(where: { $0.files[column.number] != nil }) else { continue }
       let content: DatabaseFile.Content = try DatabaseFile.Content(try column.own(try stored(index).gather(rows)))

@@ -16,12 +16,14 @@ extension Database {
       do { version = try readVersion(of: number) } catch let error as KernelError where error.kind == .io {
         // The table keeps all its files, and reports the error when it is opened.
         unreadable.insert(Database.folder(of: number))
+        known.formUnion(try Database.logs(of: number, in: path, on: disk))
         continue
       }
       // After a crash, the spare copy may name files that are about to be removed.
       try onDisk { try SpareManifest(of: manifestPath(of: number), on: disk).renew() }
+      if let log = logPath(of: number, in: version) { known.insert(log) }
       for partition in version.partitions.all {
-        let files = partition.files
+        let files = partition.files.filter { $0.stored.held == nil }
         guard !files.isEmpty else { continue }
         for file in files { known.insert(file.path) }
         var directory = path
@@ -44,7 +46,9 @@ extension Database {
     do {
       try onDisk { try prepareForWriting() }
       for table in tables where name(of: table) != nil {
-        try version(table).write(to: manifestPath(of: table), on: disk)
+        // A version with a log is later than the pending one, and has its manifest.
+        let newest: DatabaseTableVersion = try version(table)
+        if newest.logBase == nil { try newest.write(to: manifestPath(of: table), on: disk) }
       }
       try commit { state in for table in tables { state.pending[table] = nil } }
     } catch {
@@ -92,7 +96,13 @@ extension Database {
 
   static func removeManifest(of table: Int, in path: String, on disk: any Disk) throws {
     let manifest: String = manifestPath(of: table, in: path)
-    for file in [manifest + SpareManifest.suffix, manifest] { try disk.removeTree(file) }
+    for file in try [manifest + SpareManifest.suffix, manifest] + logs(of: table, in: path, on: disk) {
+      try disk.removeTree(file)
+    }
+  }
+
+  static func logs(of table: Int, in path: String, on disk: any Disk) throws -> [String] {
+    try onDisk { try disk.list(path) }.filter { TableLog.table(ofFile: $0) == table }.map { FilePath.join(path, $0) }
   }
 
   /// The name of the database in a folder of `dfs`, for one whose manifest cannot tell it.
@@ -163,7 +173,7 @@ private struct Sweep {
         if isTop, isOurs, try mayBeOfUser(path) { isOurs = false }
         let isLeft = isOurs ? try run(path, isTop: false) : false
         if isLeft { try disk.removeDirectory(path) } else { isEmpty = false }
-      case .file where isTop && isLeftover(name): try remove(path)
+      case .file where isTop && isLeftover(path): try remove(path)
       default: isEmpty = false
       }
     }
@@ -217,8 +227,11 @@ private struct Sweep {
     try disk.remove(path)
   }
 
-  /// Whether a file is the manifest of a dropped table, one that was being written, or the spare copy of either.
-  private func isLeftover(_ file: String) -> Bool {
+  /// Whether a file is the manifest of a dropped table, one that was being written, the spare copy of either, or a log
+  /// that no manifest names.
+  private func isLeftover(_ path: String) -> Bool {
+    let file: String = FilePath.name(of: path)
+    if let table = TableLog.table(ofFile: file) { return !tables.contains(table) || !keeps(path) }
     let isDraft: Bool = file.hasSuffix(".tmp")
     let complete: Substring = file.dropLast(isDraft ? ".tmp".count : 0)
     let isSpare: Bool = complete.hasSuffix(SpareManifest.suffix)

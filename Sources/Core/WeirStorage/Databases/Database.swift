@@ -30,7 +30,7 @@ package final class Database: Sendable {
   var reserve: DiskReserve { home.reserve }
   /// Of a local database; one under the home directory lives by that one's.
   let lock: (any FileLock)?
-  private let home: DatabaseHome
+  let home: DatabaseHome
 
   enum Phase {
     /// The database is being made. Its manifest is `droppedName`, so that a crash leaves the remains of a drop.
@@ -112,7 +112,23 @@ package final class Database: Sendable {
 
   /// Reads the newest version of a table from the disk.
   func readVersion(of table: Int) throws -> DatabaseTableVersion {
-    try DatabaseTableVersion(of: table, current, in: path, on: disk)
+    // Another process may be adding a record to the log, or replacing the log by a manifest.
+    for _ in 0..<(isReadOnly ? 20 : 0) {
+      var version: DatabaseTableVersion = try DatabaseTableVersion(beforeLogOf: table, current, in: path, on: disk)
+      do { try version.applyLog(of: table, in: path, on: disk) } catch  where ErrorCause.of(error) == .corruption {
+        disk.waitForOthers(milliseconds: 5)
+        continue
+      }
+      return version
+    }
+    let version: DatabaseTableVersion = try DatabaseTableVersion(of: table, current, in: path, on: disk)
+    // A killed process may not have synced its last record.
+    if !isReadOnly, let log = logPath(of: table, in: version) { try onDisk { try disk.sync([log]) } }
+    return version
+  }
+
+  func logPath(of table: Int, in version: DatabaseTableVersion) -> String? {
+    version.logBase.map { TableLog.path(of: table, after: $0, in: path) }
   }
 
   /// Runs `sweep` before the first change of any file, so that a process that only queries visits no other partition.

@@ -409,6 +409,15 @@ package final class DatabaseCatalog: Sendable {
 
   // MARK: Tables
 
+  /// Turns the logs of small writes into files and manifests, so that the next process need not read them.
+  package func closeLogs() {
+    for (_, table) in state.withLock({ $0.tables }).sorted(by: { $0.key < $1.key }) {
+      do { try table.closeLog() } catch {
+        // The log stays, with all its rows.
+      }
+    }
+  }
+
   /// - Throws: `.name` when there is no such table, `.io` when it is damaged.
   package func table(_ name: String, in database: Database) throws -> DatabaseTable {
     try lock.withLock {

@@ -141,6 +141,7 @@ package final class DatabaseCommit {
     try outcome.get()
     guard !steps.isEmpty else { return }
     database.settle(steps.map(\.table.number)) { try versions[$0] ?? database.readVersion(of: $0) }
+    for (table, step) in steps { table.removeLog(of: step.before) }
   }
 
   /// Frees the names of the drafts, and removes those that got none.

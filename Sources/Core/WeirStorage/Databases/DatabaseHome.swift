@@ -26,6 +26,8 @@ package final class DatabaseHome: Sendable {
   /// The source of the identities of new columns.
   let entropy: any Entropy
   let locks = LockManager()
+  /// Of `TableLog`.
+  let openLogCount: Atomic<Int> = Atomic(0)
   package let backupLock: BackupLock
   package let reserve: DiskReserve
   private let state = Mutex(State())

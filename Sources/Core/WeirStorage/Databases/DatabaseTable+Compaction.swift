@@ -15,6 +15,8 @@ extension DatabaseTable {
     try altering {
       // A killed process may have left files that it had replaced.
       try database.sweepOnce()
+      // A log may have the former values of a compact partition.
+      if current.logBase != nil { try publish { _ in } }
       guard let partition = current.partitions[path], try !partition.isCompacted() else { return }
       var write: PartitionWrite = PartitionWrite(self, current)
       try write.compact(partition)

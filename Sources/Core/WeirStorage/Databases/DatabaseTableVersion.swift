@@ -11,6 +11,13 @@ struct DatabaseTableVersion: Sendable {
   var partitions = PartitionMap()
   var nextFile = 0
   var positions = WritePositions()
+  /// The number of the manifest's version, if a `TableLog` follows it.
+  var logBase: Int?
+  /// The partitions that may have held files.
+  var loggedPaths: Set<String> = []
+
+  /// Follows the partitions in a manifest that has a log.
+  private static let logMark: FormatMark = "weirtlg1"
 
   /// A manifest with `weirtbl3` has no extremes, one with `weirtbl2` also names no compact files, and one with
   /// `weirtbl1` also lacks the identities of columns.
@@ -26,7 +33,9 @@ struct DatabaseTableVersion: Sendable {
   }
 
   /// Replaces the manifest and its spare copy.
+  /// - Precondition: the version has left its log.
   func write(to path: String, on disk: any Disk) throws {
+    precondition(loggedPaths.isEmpty && logBase ?? number == number, "a manifest names held files")
     try SpareManifest(of: path, on: disk).replace(kind: DatabaseTableVersion.kind, with: encoded)
   }
 
@@ -36,16 +45,23 @@ struct DatabaseTableVersion: Sendable {
     encoder.add(UInt64(nextFile))
     definition.encode(into: &encoder)
     partitions.encode(into: &encoder)
+    if logBase != nil { encoder.add(Self.logMark.bytes) }
     if !positions.isEmpty { positions.encode(into: &encoder) }
     return encoder.bytes
   }
 
   init(_ definition: TableDefinition) { self.definition = definition }
 
-  /// Reads the newest version of a table: that of its manifest, or a later one that is pending in the database's.
+  /// Reads the newest version of a table, with its log.
   /// - Parameter directory: of the database.
-  /// - Throws: `.io` for a manifest that is missing or damaged.
+  /// - Throws: `.io` for a manifest or a log that is missing or damaged.
   init(of table: Int, _ state: DatabaseState, in directory: String, on disk: any Disk) throws {
+    try self.init(beforeLogOf: table, state, in: directory, on: disk)
+    try applyLog(of: table, in: directory, on: disk)
+  }
+
+  /// Reads the version of a table's manifest, or a later one that is pending in the database's.
+  init(beforeLogOf table: Int, _ state: DatabaseState, in directory: String, on disk: any Disk) throws {
     let path = Database.manifestPath(of: table, in: directory)
     guard try onDisk({ try disk.exists(path) }) else { throw FilePlace(path).missing }
     self = try ManifestFile.read(path, kind: Self.kind, orEarlier: "weirtbl1", "weirtbl2", "weirtbl3", on: disk) {
@@ -68,6 +84,11 @@ struct DatabaseTableVersion: Sendable {
       all.append(try DatabasePartition(&decoder, of: table, in: directory, on: disk))
     }
     partitions = PartitionMap(all)
+    var ahead: ByteDecoder = decoder
+    if try Self.logMark.matches(try ahead.rest(), in: decoder.next.path) {
+      _ = try decoder.run(Self.logMark.bytes.count)
+      logBase = number
+    }
     if !decoder.isAtEnd { positions = try WritePositions(from: &decoder) }
   }
 }

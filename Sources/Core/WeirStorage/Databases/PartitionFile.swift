@@ -16,6 +16,9 @@ struct PartitionFolder: Sendable {
     depth = labels.count + 1
   }
 
+  /// The directory of the database, this one, and those between them.
+  var pathsFromDatabase: [String] { Array(sequence(first: path) { FilePath.parent(of: $0) }.prefix(depth + 1)) }
+
   /// Also removes the directories of the partition that are empty then.
   func removeIfEmpty() { EmptyDirectories.remove(path, depth: depth, on: disk) }
 }
@@ -30,8 +33,11 @@ final class PartitionFile: Sendable {
   let identity: ColumnFile.Identity
   let isCompact: Bool
   let path: String
-  private let folder: PartitionFolder
+  let folder: PartitionFolder
   private let isKept: Atomic<Bool> = Atomic(false)
+  private let heldBytes: Mutex<[UInt8]?> = Mutex(nil)
+  /// False for a held file that nobody has begun to write.
+  private let mayExist: Atomic<Bool> = Atomic(true)
   private let directory: Mutex<CompactFile?> = Mutex(nil)
   /// The bytes of a small compact file, so that a merge opens it once for all its columns.
   private let contents: LoadedColumn = LoadedColumn()
@@ -60,8 +66,34 @@ final class PartitionFile: Sendable {
     self.init(number: number, identity: identity, column: column, in: folder)
   }
 
+  /// Makes a held compact file.
+  convenience init(holding parts: [Part], number: Int, in folder: PartitionFolder) {
+    let (bytes, identity) = CompactFile.encoded(parts)
+    self.init(number: number, identity: identity, column: nil, in: folder)
+    hold(bytes)
+  }
+
+  /// The bytes of a file that only a `TableLog` has on the disk.
+  var held: [UInt8]? { heldBytes.withLock { $0 } }
+
+  /// - Parameter bytes: nil when the file is durable.
+  func hold(_ bytes: [UInt8]?) {
+    mayExist.store(bytes == nil, ordering: .releasing)
+    heldBytes.withLock { $0 = bytes }
+  }
+
+  /// The file stays held, because it may not be durable yet.
+  func writeHeldBytes() throws {
+    guard let held else { return }
+    mayExist.store(true, ordering: .releasing)
+    EmptyDirectories.claim(folder.path)
+    defer { EmptyDirectories.release(folder.path) }
+    try onDisk { try folder.disk.makeDirectories(folder.path) }
+    try Self.write(held, to: path, on: folder.disk)
+  }
+
   deinit {
-    guard !isKept.load(ordering: .acquiring) else { return }
+    guard !isKept.load(ordering: .acquiring), mayExist.load(ordering: .acquiring) else { return }
     Self.remove(path, on: folder.disk)
     folder.removeIfEmpty()
   }
@@ -80,11 +112,15 @@ final class PartitionFile: Sendable {
     case .plain(let encoded): return try ColumnFile.write(encoded, to: path, on: disk, syncs: false)
     case .packed(let bytes, let identity): file = (bytes, identity)
     }
+    try write(file.bytes, to: path, on: disk)
+    return file.identity
+  }
+
+  private static func write(_ bytes: [UInt8], to path: String, on disk: any Disk) throws {
     try onDisk {
       let opened: any OpenFile = try disk.open(path, .truncate)
-      try file.bytes.withUnsafeBytes { try ColumnFile.write($0, to: opened, at: 0) }
+      try bytes.withUnsafeBytes { try ColumnFile.write($0, to: opened, at: 0) }
     }
-    return file.identity
   }
 
   /// The sweep of the next process removes a file that cannot be removed now.
@@ -95,12 +131,13 @@ final class PartitionFile: Sendable {
 
   // MARK: Reading
 
-  func exists() throws -> Bool { try onDisk { try folder.disk.exists(path) } }
-  func byteCount() throws -> Int { try onDisk { try folder.disk.status(of: path)?.size ?? 0 } }
+  func exists() throws -> Bool { try held != nil || onDisk { try folder.disk.exists(path) } }
+  func byteCount() throws -> Int { try held?.count ?? onDisk { try folder.disk.status(of: path)?.size ?? 0 } }
 
   /// Returns the bytes of a column: the mapped file, or a verified copy of a part of a compact one.
   /// - Throws: `.io` for a missing or damaged file.
   func image(of column: Int) throws -> MappedFile {
+    if let held { return try held.withUnsafeBytes { try copy(of: column, in: $0) } }
     // Damage is reported from the bytes on the disk, which the user may have restored since.
     if let cached = contents.present {
       let bytes: UnsafeRawBufferPointer = UnsafeRawBufferPointer(start: cached.raw, count: cached.count)
@@ -167,6 +204,8 @@ final class PartitionFile: Sendable {
   /// Checks the bytes on the disk, also if they are in memory.
   /// - Parameter columns: the columns that the table lists. Damage to dropped and replaced ones costs no row.
   func verify(_ columns: [Int]) throws {
+    // The log has a checksum of its own.
+    guard held == nil else { return }
     guard try exists() else { throw FilePlace(path).missing }
     guard isCompact else { return try ColumnFile.verify(path, on: folder.disk, identity: identity) }
     let file: MappedFile = try onDisk { try folder.disk.map(path) }

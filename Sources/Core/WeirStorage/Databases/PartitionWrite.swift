@@ -18,10 +18,17 @@ struct PartitionWrite {
   private var hasNewShape = false
   /// Nil where the columns stay what they are.
   private var newDefinition: TableDefinition?
+  /// Whether small files wait in memory for a record of the table's log.
+  private let holdsFiles: Bool
+  /// The size of the new files.
+  private var byteCount: Int = 0
+  /// The versions of partitions that only add a segment. Any other change erases values, which a log would keep.
+  private var extended: [String: DatabasePartition] = [:]
 
   init(_ table: DatabaseTable, _ before: DatabaseTableVersion) {
     (self.table, self.before) = (table, before)
     levels = table.database.levels
+    holdsFiles = table.logging.withLock { $0.followsSmallWrite }
   }
 
   var definition: TableDefinition { before.definition }
@@ -101,7 +108,15 @@ struct PartitionWrite {
       }
     }
     let path = labels.joined(separator: "/")
-    changed[path] = DatabasePartition(labels: labels, segments: segments, version: nextVersion(of: path))
+    let next: DatabasePartition = DatabasePartition(labels: labels, segments: segments, version: nextVersion(of: path))
+    // An OLAP table erases the values that a merge replaces.
+    if hasOnlyExtended(path), delta.slots.isEmpty || !definition.sortColumns.isEmpty { extended[path] = next }
+    changed[path] = next
+  }
+
+  private func hasOnlyExtended(_ path: String) -> Bool {
+    guard let version = changed[path] else { return true }
+    return version != nil && version === extended[path]
   }
 
   /// How many columns the rows of a segment came with.
@@ -310,7 +325,9 @@ struct PartitionWrite {
     var small: [PartitionFile.Part] = []
     var smallBytes: Int = 0
     func add(_ part: PartitionFile.Part) throws {
-      guard CompactFile.takes(part.content, rowCount: rowCount) else { return try write([part], labels, into: &files) }
+      guard CompactFile.takes(part.content, rowCount: rowCount) else {
+        return try write([part], isSmall: false, labels, into: &files)
+      }
       if smallBytes >= CompactFile.bytesMax {
         try write(exchange(&small, with: []), labels, into: &files)
         smallBytes = 0
@@ -335,31 +352,40 @@ struct PartitionWrite {
 
   /// Writes one file, and enters its columns in `files`.
   private mutating func write(
-    _ parts: [PartitionFile.Part], _ labels: [String], into files: inout [Int: DatabaseFile]
+    _ parts: [PartitionFile.Part], isSmall: Bool = true, _ labels: [String], into files: inout [Int: DatabaseFile]
   ) throws {
     try Interruption.check()
     let database: Database = table.database
     try database.sweepOnce()
     let folder: PartitionFolder = PartitionFolder(labels, table: table.number, in: database.path, on: database.disk)
+    for part in parts { byteCount += part.content.byteCount }
+    let file: PartitionFile =
+      isSmall && holdsFiles && byteCount <= TableLog.heldBytesMax
+      ? PartitionFile(holding: parts, number: table.takeFileNumber(), in: folder) : try write(parts, in: folder, labels)
+    for part in parts { files[part.column] = DatabaseFile(column: part.column, in: file, isKept: false) }
+  }
+
+  private mutating func write(
+    _ parts: [PartitionFile.Part], in folder: PartitionFolder, _ labels: [String]
+  ) throws -> PartitionFile {
     EmptyDirectories.claim(folder.path)
     let outcome = Result {
-      if made.insert(folder.path).inserted { try makeDirectory(folder.path, of: labels) }
+      if made.insert(folder.path).inserted { try makeDirectory(folder, of: labels) }
       return try PartitionFile(writing: parts, number: table.takeFileNumber(), in: folder)
     }
     EmptyDirectories.release(folder.path)
     if case .failure = outcome { folder.removeIfEmpty() }
-    let file: PartitionFile = try outcome.get()
-    written.append(file)
-    for part in parts { files[part.column] = DatabaseFile(column: part.column, in: file, isKept: false) }
+    written.append(try outcome.get())
+    return try outcome.get()
   }
 
-  private mutating func makeDirectory(_ directory: String, of labels: [String]) throws {
-    let database = table.database
-    try onDisk { try database.disk.makeDirectories(directory) }
-    directories.insert(directory)
+  private mutating func makeDirectory(_ folder: PartitionFolder, of labels: [String]) throws {
+    try onDisk { try folder.disk.makeDirectories(folder.path) }
+    directories.insert(folder.path)
     // The directories of a partition without files may be new, or those of a write that has failed or still runs.
-    guard before.partitions[labels.joined(separator: "/")]?.segments.allSatisfy(\.files.isEmpty) ?? true else { return }
-    for count in 0...labels.count { directories.insert(database.partitionPath(Array(labels[..<count]))) }
+    let segments: [DatabaseSegment] = before.partitions[labels.joined(separator: "/")]?.segments ?? []
+    guard segments.allSatisfy({ $0.files.values.allSatisfy { $0.stored.held != nil } }) else { return }
+    directories.formUnion(folder.pathsFromDatabase)
   }
 
   /// The rows in the order of the sort columns, without those whose duplicates are to be left out.
@@ -388,11 +414,14 @@ struct PartitionWrite {
   func publish() throws {
     guard !isEmpty else { return }
     try sync()
-    try table.publish(apply(to:))
+    let isAddition: Bool = newDefinition == nil && !hasNewShape && changed.keys.allSatisfy(hasOnlyExtended)
+    try table.publish(fitsLog: isAddition && holdsFiles && written.isEmpty, apply(to:))
+    table.logging.withLock { $0.followsSmallWrite = isAddition && byteCount <= TableLog.heldBytesMax }
   }
 
   func sync() throws {
     try Interruption.check()
+    guard !written.isEmpty else { return }
     // All files are written before the first is synced: what one sync brings to the disk, the others do not have to.
     try onDisk { try table.database.disk.sync(written.map(\.path) + directories.sorted()) }
   }
@@ -401,6 +430,7 @@ struct PartitionWrite {
     if let newDefinition { version.definition = newDefinition }
     if hasNewShape { version.definition.acceptsOlderRows = false }
     for (path, partition) in changed { version.partitions[path] = partition }
+    if holdsFiles { version.loggedPaths.formUnion(changed.keys) }
     if let write = MarkedWrite.current.value, write.table === table { try write.add(to: &version.positions) }
   }
 }
