@@ -78,6 +78,83 @@ import WeirTables
     #expect(typed.typedStatementCount > 0)
   }
 
+  @Test(arguments: [
+    // Members change their types, are missing, or are replaced while a statement reads them.
+    "t = (1, 2.5, 3l, `a, 5); s = 0; for (i in 0:40) { if (i % 5 != 3) s += t[i % 5] }; for (i in 0:9) s += t[i]",
+    "t = ((1, 2), (3, 4.5), (5, 6)); s = 0; for (i in 0:30) s += t[i % 3][i % 2]; for (p in t) s += p[1]",
+    "t = (1..3, 4..6); u = t; for (i in 0:12) { t[i % 2][i % 3] += i; w = t[0] }; for (p in t) { p[0] = 0 }",
+    "d = dict(STRING, ANY); for (k in `a`b) d[k] = dict(`x`y, 1 2); for (i in 0:20) d[`a`b[i % 2]][`x] += d.b.y",
+    "d = dict(STRING, ANY); d[`a] = dict(`x`y, 1 2); for (i in 0:20) { d[`a][`x] += 1; if (i == 9) d[`a] = 1..3 }",
+    "d = dict(INT, ANY); for (i in 0:20) { d[i % 3] = i % 4 ? i : 0.5; s = d[(i + 1) % 3] }; d[0] = `a; for (i in 0:9) d[0] = i",
+    "d = dict(`a`b, `x`y); n = 0; for (i in 0:20) { k = `a`b`c[i % 3]; v = d[k]; if (v == `x) n += 1; d[`a] = string(i) }",
+    "w = `one`two``three; n = 0; for (i in 0:5) { for (x in w) { if (x == `two) last = x; n += strlen(x) }; w[1] = `z }",
+    "t = (`a, 1, sum, `b, 1..2); n = 0; for (i in 0:5) { for (x in t) { y = x; n += 1 } }; undef(`t); undef(`x); undef(`y)",
+    // A method fails after it has assigned, or reaches one instance by two names.
+    """
+    class A { n :: INT \n v :: DOUBLE \n def A() { n = 0; v = 0.0 } \n
+      def add(x) { n += 1; if (x == 25) throw "no"; v += x \\ n } \n def take(o) { n += 1; v += o.n } }
+    a = A(); b = A(); for (i in 0:20) { a.take(i < 10 ? b : a); b.add(i) }
+    try { for (i in 0:30) a.add(i) } catch (ex) {}
+    r = (a.n, a.v, b.n, b.v); undef(`a`b)
+    """,
+    // The class of an instance changes, and an attribute converts or refuses its value.
+    """
+    class A { n :: INT \n def A() { n = 0 } \n def f(x) { n = x; return n } }
+    class B : A { m :: ANY \n def B() { m = `text } \n def f(x) { m = x; return -1 } }
+    t = (A(), A(), B()); s = 0; for (i in 0:30) { o = t[i \\ 10 >= 2 ? 2 : i % 2]; s += o.f(i + 0.5) + o.n }
+    o = t[0]; undef(`t); for (i in 0:30) { s += o.f(i < 20 ? i : 1e12) }; undef(`o)
+    """,
+  ])
+  func loopsWithReferencesRunAlikeAllWays(script: String) {
+    let byNodes = LoopRun(script, threshold: .max)
+    #expect(byNodes.ending != .syntax)
+    for (threshold, machineCode): (UInt64, Int) in [(0, .max), (3, .max), (0, 1)] {
+      let typed = LoopRun(script, threshold: threshold, machineCode: machineCode)
+      #expect(typed.lines == byNodes.lines)
+      #expect(typed.typedStatementCount > 0)
+    }
+  }
+
+  /// Machine code computes four turns of such loops at once, unless they depend on each other or meet a special case.
+  @Test func randomLoopsOverElementsRunAlikeAllWays() {
+    for round in 0..<UInt64(Sample.count(120, small: 25) * Scale.factor) {
+      var random = SeededRandom(seed: Scale.seed &* 7919 &+ round)
+      func pick(_ choices: [String]) -> String { choices[Int(random.next() % UInt64(choices.count))] }
+      func element() -> String {
+        pick(["a", "b", "c"]) + pick(["[j]", "[j]", "[j]", "[j + 1]", "[j - 1]", "[j + 3]"])
+      }
+      func formula(_ depth: Int) -> String {
+        guard depth > 0 else { return pick([element(), element(), element(), "p", "n", "0.5", "x"]) }
+        let (left, right) = (formula(depth - 1), formula(Int(random.next() % UInt64(depth))))
+        return pick(
+          ["+", "-", "*", "/"].map { "(\(left) \($0) \(right))" }
+            + ["max(\(left), \(right))", "min(\(left), \(right))", "abs(\(left))", "sqrt(\(left))"])
+      }
+      let special = pick(["1.5", "1.5", "0.0", "00F", "-1e308", "1e308", "double(`inf)", "double(`nan)"])
+      let script = """
+        def f(mutable a, mutable b, mutable c, p, n) {
+          x = 0.25
+          try {
+            for (i in 0:6) {
+              for (j in \(pick(["1", "1", "0", "2l", "30"])):(\(pick(["30", "33", "41"])) - i)) {
+                \(pick(["x = " + element() + " * p", "x = " + element() + " * p", "x += 1.0", ""]))
+                \(element()) = \(formula(2))
+                \(pick(["", element() + " = " + formula(1)]))
+              }
+              if (i == 3) c[17] = \(special)
+            }
+          } catch (ex) { print(ex[1]) }
+          return (j, x)
+        }
+        a = 1.0 + (1..40) % 7; b = 0.5 * (1..40); c = 3.0 + (1..40) % 3; b[9] = \(special)
+        r = f(a, \(pick(["b", "b", "a"])), c, \(pick(["0.75", "0.75", special])), 3)
+        """
+      let typed = LoopRun(script, threshold: 0, machineCode: 1)
+      #expect(typed.lines == LoopRun(script, threshold: .max).lines, "\(script)")
+      #expect(typed.ending == nil && typed.typedStatementCount > 0, "\(script)")
+    }
+  }
+
   @Test(arguments: [Int.max, 1]) func anEndlessTypedLoopIsInterrupted(machineCode: Int) {
     let script = "n = 0; do { n += 1; z = interrupt(n - 5000) } while (true)"
     let run = LoopRun(script, threshold: 0, machineCode: machineCode)

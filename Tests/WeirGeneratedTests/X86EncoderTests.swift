@@ -32,6 +32,35 @@ struct X86EncoderTests {
     #expect(found.count == expected.count)
   }
 
+  @Test func eachWideFormIsItsInstruction() throws {
+    let memory = Operand.element(.r13, index: .r10, shift: 3, offset: 8)
+    let place = "PTR [r13+r10*8+0x8]"
+    var code = X86Encoder()
+    var expected: [String] = []
+    for form in X86Encoder.WideForm.allCases {
+      let names: [X86Encoder.WideForm: String] = [
+        .add: "vaddpd", .subtract: "vsubpd", .multiply: "vmulpd", .divide: "vdivpd", .minimum: "vminpd",
+        .maximum: "vmaxpd", .andBits: "vandpd", .maximumBytes: "vpmaxub", .compareNotGreater: "vcmpngt_uqpd",
+      ]
+      if let name = names[form] {
+        code.emit(wide: form, .xmm9, left: .xmm3, .register(.xmm12))
+        code.emit(wide: form, .xmm2, left: .xmm14, memory)
+        expected += ["\(name) ymm9,ymm3,ymm12", "\(name) ymm2,ymm14,YMMWORD \(place)"]
+        continue
+      }
+      code.emit(wide: form, form == .signs ? .rax : .xmm9, form == .signs ? .register(.xmm13) : memory)
+      let texts: [X86Encoder.WideForm: String] = [
+        .load: "vmovupd ymm9,YMMWORD \(place)", .store: "vmovupd YMMWORD \(place),ymm9",
+        .storeFirst: "vmovlpd QWORD \(place),xmm9", .broadcast: "vbroadcastsd ymm9,QWORD \(place)",
+        .root: "vsqrtpd ymm9,YMMWORD \(place)", .signs: "vmovmskpd eax,ymm13",
+        .spreadLast: "vpermpd ymm9,YMMWORD \(place),0xff",
+      ]
+      expected.append(try #require(texts[form]))
+    }
+    code.emitEndOfWideForms()
+    #expect(try Self.disassembled(code.finish()) == expected + ["vzeroupper"])
+  }
+
   /// Each wrong bit in the prefixes, the opcode, the ModRM and SIB bytes or the displacement gives another listing.
   @Test func aWrongEncodingIsNoticed() throws {
     var code = X86Encoder()
@@ -165,7 +194,7 @@ struct X86EncoderTests {
     for (number, base) in integers.enumerated() {
       operands += [0, 127, 128, -128, -129, 0x123456].map { .memory(base, $0) }
       if base != .rsp { operands.append(.element(integers[15 - number], index: base, shift: UInt8(number % 4))) }
-      operands.append(.element(base, index: .rcx, shift: 3))
+      operands += [0, -8, 128].map { .element(base, index: .rcx, shift: 3, offset: $0) }
     }
     return operands
   }
@@ -181,7 +210,8 @@ struct X86EncoderTests {
       guard register.rawValue < 8 else { return name + (bits == 32 ? "d" : "b") }
       return bits == 32 ? "e" + name.dropFirst() : name.dropFirst().filter { $0 != "x" } + "l"
     case .memory(let base, let offset): address = "\(base)\(offset < 0 ? "" : "+")\(hex(Int(offset)))"
-    case .element(let base, let index, let shift): address = "\(base)+\(index)*\(1 << shift)+0x0"
+    case .element(let base, let index, let shift, let offset):
+      address = "\(base)+\(index)*\(1 << shift)\(offset < 0 ? "" : "+")\(hex(Int(offset)))"
     }
     switch width {
     case .integer(let bits), .vector(let bits):

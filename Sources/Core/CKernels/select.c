@@ -59,6 +59,14 @@ __attribute__((target("avx2,popcnt"))) static size_t rows_by_32(
 }
 #endif
 
+bool weir_has_avx2(void) {
+#if defined(__x86_64__)
+  return __builtin_cpu_supports("avx2");
+#else
+  return false;
+#endif
+}
+
 size_t weir_true_rows(const int8_t *flags, size_t count, int32_t first, int32_t *rows) {
 #if defined(__x86_64__)
   if (__builtin_cpu_supports("avx512bw")) return rows_by_64(flags, count, first, rows);

@@ -16,6 +16,9 @@
 /// system reads a file for the first one.
 uintptr_t weir_stack_lowest_address(void);
 
+/// Whether the processor and the system run the instructions of AVX2.
+bool weir_has_avx2(void);
+
 /// How many bytes the calling thread's stack has, or 0.
 size_t weir_stack_size(void);
 

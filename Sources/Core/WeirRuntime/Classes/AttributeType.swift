@@ -20,7 +20,7 @@ package struct AttributeType: Sendable {
   /// The type as written in the class.
   package let text: String
   /// The tag of scalars that go in as they are.
-  private let scalarTag: UInt64?
+  let scalarTag: UInt64?
 
   package init(_ kind: Kind, text: String) {
     self.kind = kind

@@ -18,6 +18,9 @@ final class MethodInvocation {
     mutable = flags.contains(true) ? flags : []
   }
 
+  /// The arguments after the instance, in the order of the parameters; an omitted one is the constant `.missing`.
+  var argumentNodes: [Node] { (0..<arguments.count).map { arguments[$0].takeUnretainedValue() } }
+
   /// Evaluates the arguments into the method's frame, after the instance, and runs the method. Mutable arguments are
   /// moved in last, and back at the end.
   func call(_ instance: borrowing Cell, _ frame: Frame) throws -> Cell {

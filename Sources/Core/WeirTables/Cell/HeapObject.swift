@@ -41,6 +41,10 @@ package final class WideObject: HeapObject, Sendable {
 }
 
 extension Cell {
+  @inline(__always) package static var stringTag: UInt64 {
+    UInt64(HeapKind.string.byte) | UInt64(ElementType.string.rawValue) << 8
+  }
+
   /// Appends the strings in `cells` to the STRING in `target` in place, so that a loop that builds a string does not
   /// copy it each time.
   ///
@@ -70,13 +74,13 @@ extension Cell {
     return true
   }
 
-  /// Assigns an element of a SYMBOL or STRING vector to `target`. It reuses a string object that has no other holder,
-  /// so that a loop allocates none.
-  /// - Returns: false, with nothing changed, for a vector of another type, and when there is no such element.
-  /// - Precondition: `words` refer to a vector.
-  package static func loadText(from words: RawCell, at position: Int64, into target: UnsafeMutablePointer<Cell>) -> Bool
+  /// Assigns a SYMBOL or STRING in a vector or dictionary to `target`. It reuses a string object that has no other
+  /// holder, so that a loop allocates none.
+  /// - Returns: false, with nothing changed, for other containers, and when there is no such element.
+  package static func loadText(from words: RawCell, at index: RawCell, into target: UnsafeMutablePointer<Cell>) -> Bool
   {
-    let element: String? = words.withObject(as: Vector.self) { vector in
+    guard let (values, position) = words.locate(index) else { return false }
+    let element: String? = values.withObject(as: Vector.self) { vector in
       guard UInt64(bitPattern: position) < UInt64(vector.count) else { return nil }
       if vector.storage == .symbol { return unsafeDowncast(vector, to: SymbolVector.self).symbol(at: Int(position)) }
       guard vector.storage == .string, vector.type == .string else { return nil }
@@ -97,7 +101,6 @@ extension Cell {
   /// Whether `target` holds a STRING that has no other holder.
   @inline(__always)
   private static func holdsOwnText(_ target: UnsafeMutablePointer<Cell>) -> Bool {
-    let stringTag: UInt64 = UInt64(HeapKind.string.byte) | UInt64(ElementType.string.rawValue) << 8
     guard target.pointee.tag == stringTag else { return false }
     var reference = target.pointee.bits
     return withUnsafeMutablePointer(to: &reference) { pointer in

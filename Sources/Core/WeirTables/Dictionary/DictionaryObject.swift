@@ -222,8 +222,9 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   @inline(__always)
   private func position(of key: String) -> Int? {
     var text = key
-    let keys = keyVector
-    return text.withUTF8 { bytes in index.find(hash: KeyHash.hash(bytes)) { KeyHash.equals(keys, $0, bytes: bytes) } }
+    return Unmanaged.passUnretained(keyVector)._withUnsafeGuaranteedRef { keys in
+      text.withUTF8 { bytes in index.find(hash: KeyHash.hash(bytes)) { KeyHash.equals(keys, $0, bytes: bytes) } }
+    }
   }
 
   /// A value and its position in `values`, for the dictionary that `words` refer to: a fast path of `value(_:)`.
@@ -238,6 +239,21 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
     }
   }
 
+  /// The values of the dictionary that `words` refer to, which keeps them, and the position of a key's value.
+  /// - Returns: nil when the key is absent or needs a conversion, and for a shared dictionary.
+  @inline(__always)
+  static func locate(_ key: RawCell, in words: RawCell) -> (values: RawCell, position: Int64)? {
+    words.withObject(as: DictionaryObject.self) { dictionary in
+      guard dictionary.lock == nil, let position = dictionary.position(key) else { return nil }
+      return (RawCell(unretained: dictionary.valueVector), Int64(position))
+    }
+  }
+
+  /// Any value, which the dictionary keeps; nil unless it has values of the type ANY.
+  package var sampleMember: RawCell? {
+    RawCell(unretained: valueVector).member(at: RawCell(tag: Cell.longTag, bits: 0))
+  }
+
   /// Whether the dictionary that `words` refer to has a key.
   /// - Returns: nil when the key needs a conversion or is a BLOB or a decimal, and for a shared dictionary.
   static func hasKey(_ key: RawCell, in words: RawCell) -> Bool? {
@@ -246,7 +262,7 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
       let storage: Storage = dictionary.keyVector.storage
       let isPlain: Bool =
         type == .string || type == .symbol
-        ? key.tag == UInt64(HeapKind.string.byte) | UInt64(ElementType.string.rawValue) << 8
+        ? key.tag == Cell.stringTag
         : (storage == .int32 || storage == .int64) && (type.isIntegerLike || type.isTemporal)
           && (key.tag == dictionary.keyVector.scalarTag || dictionary.isWidenedKey(key))
       return isPlain && dictionary.lock == nil ? dictionary.position(key) != nil : nil

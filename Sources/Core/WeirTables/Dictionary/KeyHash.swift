@@ -95,8 +95,11 @@ package enum KeyHash {
   }
 
   /// - Precondition: `keys` are strings or symbols.
+  @inline(__always)
   static func equals(_ keys: Vector, _ row: Int, bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-    if let strings = keys as? StringVector { return ByteOrder.equal(strings.bytes(at: row), bytes) }
+    if keys.storage == .string {
+      return ByteOrder.equal(unsafeDowncast(keys, to: StringVector.self).bytes(at: row), bytes)
+    }
     var symbol = unsafeDowncast(keys, to: SymbolVector.self).symbol(at: row)
     return symbol.withUTF8 { ByteOrder.equal($0, bytes) }
   }

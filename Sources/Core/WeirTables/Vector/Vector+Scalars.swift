@@ -1,5 +1,37 @@
 // Single elements for the evaluator's loops: words in, words out, and no reference count touched on the way.
 extension RawCell {
+  /// Words for reading and writing the elements of a vector that its owner keeps alive.
+  @inline(__always)
+  package init(unretained vector: Vector) {
+    self.init(tag: UInt64(HeapKind.vector.byte), bits: UInt64(UInt(bitPattern: ObjectIdentifier(vector))))
+  }
+
+  /// The vector that has the element at an index, or the value at a key, and its position there. The container keeps
+  /// that vector. Nil for other containers and indices, and for an absent key.
+  @inline(__always)
+  func locate(_ index: RawCell) -> (values: RawCell, position: Int64)? {
+    if kindByte == HeapKind.dictionary.byte { return DictionaryObject.locate(index, in: self) }
+    guard kindByte == HeapKind.vector.byte, index.tag == Cell.intTag || index.tag == Cell.longTag else { return nil }
+    return (self, Int64(bitPattern: index.bits))
+  }
+
+  /// A fast path for `x[index] = value` of a vector, or of a dictionary that has the key; see `Vector.store`.
+  package func replace(at index: RawCell, by value: RawCell) throws -> Bool {
+    guard let (values, position) = locate(index) else { return false }
+    return try Vector.store(value, in: values, at: position)
+  }
+
+  /// A fast path for `x[index]` of a tuple, or of a dictionary whose values have the type ANY. The container keeps the
+  /// reference. Nil for other values, and when there is no such member.
+  package func member(at index: RawCell) -> RawCell? {
+    guard let (values, position) = locate(index) else { return nil }
+    return values.withObject(as: Vector.self) { vector in
+      guard vector.storage == .any, UInt64(bitPattern: position) < UInt64(vector.count) else { return nil }
+      let tuple: AnyVector = unsafeDowncast(vector, to: AnyVector.self)
+      return tuple.isColumnar ? nil : tuple.withCell(Int(position)) { $0.raw }
+    }
+  }
+
   /// A fast path for `x[position]`: the element of a numeric or temporal vector; nil for other values, and when there
   /// is no such element.
   package func scalar(at position: Int64) -> RawCell? {

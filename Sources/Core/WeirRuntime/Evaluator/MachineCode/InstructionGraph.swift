@@ -65,7 +65,7 @@ final class InstructionGraph {
     }
 
     var opcode: TypedInstruction.Opcode { address.pointee.opcode }
-    var beginsTurn: Bool { opcode == .nextNumber || opcode == .nextElement || opcode == .turn }
+    var beginsTurn: Bool { [.nextNumber, .nextElement, .nextMember, .turn].contains(opcode) }
     var commutes: Bool { opcode == .addDoubles || opcode == .multiplyDoubles }
     /// Whether it is an operator of doubles that gives NaN for a NaN.
     var isArithmetic: Bool {
@@ -132,7 +132,7 @@ final class InstructionGraph {
       node.left = Self.operand(draft.left, at: at.pointee.left)
       node.right = Self.operand(draft.right, at: at.pointee.right)
       switch node.opcode {
-      case .store8, .store32, .store64, .storeElement, .storeEntry, .append, .locate:
+      case .store8, .store32, .store64, .storeElement, .storeEntry, .storeAttribute, .append, .locate:
         swap(&node.container, &node.result)
         node.viewed = node.container
       case .load8, .load32, .load64, .loadFloat, .size: node.viewed = node.left

@@ -49,6 +49,8 @@ final class LoopTranslator {
   /// The instructions outside of the graph that the code goes to, and the labels of their exits.
   private var outside: [Address] = []
   private var outsideLabels: [Int] = []
+  /// For a loop with a `WideTurn`, the label behind that code. The turns that remain do not try it again.
+  private var narrowTurns: [(after: Node, label: Int)] = []
   /// The label of the subroutine that fills the views of the vector in `rdx`.
   private let refreshLabel: Int
   /// The label of the code that returns `rax` to the interpreter.
@@ -109,12 +111,17 @@ final class LoopTranslator {
       code.emitJump(to: exit(from: node))
       return nil
     }
+    if let turn = WideTurn(node, graph) {
+      emitWideTurns(turn, of: node)
+      narrowTurns.append((turn.last, code.makeLabel()))
+      code.bind(narrowTurns[narrowTurns.count - 1].label)
+    }
     if node.beginsTurn { code.emit(.increase, creditChange, gain(of: node)) }
     if !emitOrdinaryPath(of: node) { emitCall(of: node) }
     let following: Address = node.beginsTurn ? node.address.target : node.address + 1
     let target: Int = label(at: following)
     if let next = graph.node(at: graph.destination(following)), !next.isEmitted { return next }
-    code.emitJump(to: target)
+    code.emitJump(to: narrowTurns.first { $0.after === node }?.label ?? target)
     return nil
   }
 
@@ -151,10 +158,10 @@ final class LoopTranslator {
 
   // MARK: Entries and exits
 
-  private var creditChange: Location { .memory(.r15, 0) }
+  var creditChange: Location { .memory(.r15, 0) }
 
   /// The interpreted instructions that a turn saves, which is credited at its end.
-  private func gain(of node: Node) -> Int32 { node.distance == .max ? 0 : Int32(node.distance) }
+  func gain(of node: Node) -> Int32 { node.distance == .max ? 0 : Int32(node.distance) }
 
   /// - Returns: the offset of the handler.
   private func emitPrologue(to label: Int, data: UnsafeMutableRawPointer) -> Int {
@@ -235,7 +242,7 @@ final class LoopTranslator {
   }
 
   /// - Parameter all: false for only the registers that a call does not keep.
-  private func loadVariables(all: Bool) {
+  func loadVariables(all: Bool) {
     for home in graph.homes {
       guard let register = home.register, all || !Self.savedRegisters.contains(register) else { continue }
       load(register, memory(of: home))
@@ -260,7 +267,7 @@ final class LoopTranslator {
     let live: [Register] = knows(.screened) ? node.live : node.live + [.xmm14]
     for register in live { code.emit(register.isFloating ? .storeDouble : .store, register, copy(of: register)) }
     let call: Address = emitCall(copying: instruction)
-    if let container = node.container, node.opcode != .locate, node.opcode != .storeEntry {
+    if let container = node.container, ![.locate, .storeEntry, .storeAttribute].contains(node.opcode) {
       code.emit(.store, .rax, copy(of: .rax))
       code.emit(.load, .rdx, memory(of: container))
       code.emitCall(to: refreshLabel)

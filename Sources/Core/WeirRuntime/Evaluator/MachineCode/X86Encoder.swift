@@ -1,4 +1,5 @@
-/// Encodes the x86-64 instructions that `LoopTranslator` needs. All of them belong to the base set, with SSE2.
+/// Encodes the x86-64 instructions that `LoopTranslator` needs. All but the `WideForm`s belong to the base
+/// set, with SSE2.
 ///
 ///     var code = X86Encoder()
 ///     code.emit(.load, .rax, .memory(.rbx, 8))
@@ -19,8 +20,8 @@ package struct X86Encoder {
     case register(Register)
     /// A base and a displacement.
     case memory(Register, Int32)
-    /// The address `base + (index << shift)`. The index is not `rsp`.
-    case element(Register, index: Register, shift: UInt8)
+    /// The address `base + (index << shift) + offset`. The index is not `rsp`.
+    case element(Register, index: Register, shift: UInt8, offset: Int32 = 0)
   }
 
   package enum Condition: UInt8, CaseIterable, Sendable {
@@ -101,6 +102,32 @@ package struct X86Encoder {
     case pop = 0x0_0_0_00_8F
   }
 
+  /// An instruction of AVX2 on four doubles. A register for doubles stands for all its 256 bits.
+  ///
+  /// The digits of a raw value are the flags W and L (1), the map of the opcode (1), and the opcode (2).
+  package enum WideForm: UInt32, CaseIterable, Sendable {
+    case load = 0x1_1_10
+    case store = 0x1_1_11
+    case storeFirst = 0x0_1_13
+    case broadcast = 0x1_2_19
+    case root = 0x1_1_51
+    /// Writes the four sign bits to an integer register.
+    case signs = 0x1_1_50
+    /// Gives all four places the last number.
+    case spreadLast = 0x3_3_01
+    /// The others have two inputs.
+    case add = 0x1_1_58
+    case subtract = 0x1_1_5C
+    case multiply = 0x1_1_59
+    case divide = 0x1_1_5E
+    case minimum = 0x1_1_5D
+    case maximum = 0x1_1_5F
+    case andBits = 0x1_1_54
+    case maximumBytes = 0x1_1_DE
+    /// Sets all bits where the left input is not greater than the right one, or either is NaN.
+    case compareNotGreater = 0x1_1_C2
+  }
+
   private var bytes: [UInt8] = []
   /// The offset of each label; -1 until it is bound.
   private var labels: [Int] = []
@@ -123,6 +150,21 @@ package struct X86Encoder {
     encode(form.rawValue, UInt8(form.rawValue >> 20 & 7), operand, hasBytes: form == .compare8WithByte)
     append(Int(immediate), count: Int(form.rawValue >> 24))
   }
+
+  /// - Parameter left: the first of two inputs.
+  @inline(never)
+  package mutating func emit(wide form: WideForm, _ register: Register, left: Register = .xmm0, _ operand: Operand) {
+    let (flags, map) = (UInt8(form.rawValue >> 12), UInt8(form.rawValue >> 8 & 3))
+    append(0xC4)
+    append(Int(~Self.extensions(register.number, operand) << 5 | map))
+    append(Int((flags & 2) << 6 | (~left.number & 15) << 3 | (flags & 1) << 2 | 1))
+    append(Int(form.rawValue & 0xFF))
+    appendOperands(register.number, operand)
+    if form == .spreadLast || form == .compareNotGreater { append(form == .spreadLast ? 0xFF : 0x1A) }
+  }
+
+  /// Clears the upper halves of the registers, without which the other instructions for doubles are slow.
+  package mutating func emitEndOfWideForms() { append(0x77_F8C5, count: 3) }
 
   /// Sets the lowest byte of a register to 1 or 0.
   package mutating func emitSet(_ register: Register, if condition: Condition) {
@@ -175,6 +217,22 @@ package struct X86Encoder {
   /// - Parameter hasBytes: whether registers stand for their lowest bytes, of which some need a REX prefix.
   @inline(never)
   private mutating func encode(_ form: UInt32, _ field: UInt8, _ operand: Operand, hasBytes: Bool) {
+    let rex: UInt8 = UInt8(form >> 16 & 1) << 3 | Self.extensions(field, operand)
+    if rex != 0 || hasBytes { append(Int(0x40 | rex)) }
+    if form & 0xFF00 != 0 { append(0x0F) }
+    append(Int(form & 0xFF))
+    appendOperands(field, operand)
+  }
+
+  /// The fourth bits of the numbers of the register, the index and the base.
+  private static func extensions(_ field: UInt8, _ operand: Operand) -> UInt8 {
+    switch operand {
+    case .register(let base), .memory(let base, _): (field >> 3) << 2 | base.number >> 3
+    case .element(let base, let index, _, _): (field >> 3) << 2 | (index.number >> 3) << 1 | base.number >> 3
+    }
+  }
+
+  private mutating func appendOperands(_ field: UInt8, _ operand: Operand) {
     let base: UInt8
     var mode: UInt8 = 3
     var index: UInt8 = 4
@@ -186,18 +244,14 @@ package struct X86Encoder {
       base = register.number
       displacement = offset
       mode = Int8(exactly: offset) == nil ? 2 : 1
-    case .element(let register, let position, let shift):
+    case .element(let register, let position, let shift, let offset):
       precondition(position != .rsp && shift < 4, "an address that the processor does not have")
       base = register.number
       index = position.number
       scale = shift
-      mode = 1
+      displacement = offset
+      mode = Int8(exactly: offset) == nil ? 2 : 1
     }
-    let extensions: UInt8 = (field >> 3) << 2 | (index >> 3) << 1 | base >> 3
-    let rex: UInt8 = UInt8(form >> 16 & 1) << 3 | extensions
-    if rex != 0 || hasBytes { append(Int(0x40 | rex)) }
-    if form & 0xFF00 != 0 { append(0x0F) }
-    append(Int(form & 0xFF))
     let hasSIB: Bool = mode != 3 && (index != 4 || base & 7 == 4)
     append(Self.byte(mode, field, hasSIB ? 4 : base))
     if hasSIB { append(Self.byte(scale, index, base)) }

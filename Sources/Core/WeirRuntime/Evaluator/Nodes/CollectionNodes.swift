@@ -204,6 +204,12 @@ final class ElementNode: PartNode {
       position.release()
       return Cell(owning: element)
     }
+    if let member = container.raw.member(at: position.raw) {
+      let own: Cell = LoadedOperand(raw: member, isOwned: false).cell()
+      container.release()
+      position.release()
+      return own
+    }
     if position.raw.isInteger, let text = container.raw.literal(at: position.raw.integer) {
       container.release()
       return text
@@ -355,12 +361,6 @@ final class IndexNode: PartNode {
 }
 
 extension RawCell {
-  /// Words for reading and writing the elements of a vector that its owner keeps alive.
-  @inline(__always)
-  init(unretained vector: Vector) {
-    self.init(tag: UInt64(HeapKind.vector.byte), bits: UInt64(UInt(bitPattern: ObjectIdentifier(vector))))
-  }
-
   /// The vector of a matrix's values, and the position of an element in it; nil for other values, and when there is no
   /// such element. The matrix keeps the reference.
   @inline(__always)

@@ -17,7 +17,7 @@ struct RowAppendSite {
   static func run(_ at: TypedInstruction.Address, _ frame: Frame) throws -> TypedInstruction.Address {
     let site: RowAppendSite = at.pointee.subject.unsafelyUnwrapped.assumingMemoryBound(to: RowAppendSite.self).pointee
     if at.pointee.flag {
-      guard let rows = table(in: at.left, at: at.right.integer) else { return at.failure }
+      guard let rows = table(in: at.left, at: at.right) else { return at.failure }
       site.values.pointee = rows
     }
     try site.call._withUnsafeGuaranteedRef { call in
@@ -40,12 +40,9 @@ struct RowAppendSite {
 
   /// The element of a tuple; nil for any other container, index or element.
   @inline(__always)
-  fileprivate static func table(in container: RawCell, at index: Int64) -> RawCell? {
-    container.withObject(as: Vector.self) { vector in
-      guard vector.storage == .any, index >= 0, index < vector.count else { return nil }
-      let element: RawCell = unsafeDowncast(vector, to: AnyVector.self).withCell(Int(index)) { $0.raw }
-      return element.kindByte == HeapKind.table.byte ? element : nil
-    }
+  fileprivate static func table(in container: RawCell, at index: RawCell) -> RawCell? {
+    guard let member = container.member(at: index), member.kindByte == HeapKind.table.byte else { return nil }
+    return member
   }
 }
 
@@ -66,7 +63,7 @@ extension StepCompiler {
       guard let rows = arguments[1] as? ElementNode, !holdsVector(arguments[0]) else { return false }
       let (tuple, index) = (try value(rows.target.node), try value(rows.index.node))
       guard tuple.kind == .variable, tuple.sample.kindByte == HeapKind.vector.byte, index.sample.isInteger,
-        RowAppendSite.table(in: tuple.sample, at: 0) != nil
+        RowAppendSite.table(in: tuple.sample, at: .long(0)) != nil
       else { throw Unsupported() }
       element = (tuple, index)
     } else {

@@ -20,18 +20,67 @@ extension StepCompiler {
   mutating func inline(_ call: ScriptCallNode, closure: TypedRegister? = nil) throws(Unsupported) -> TypedRegister {
     let (function, arguments) = (call.function, call.argumentNodes)
     if let own = self.function, own.code === function.code { return try recurse(arguments, own) }
-    guard let body = function.code.bodyWithoutSQLRules, !function.changesArguments,
-      arguments.count <= function.parameters.list.count
+    return try inline(function, try parameters(of: function, given: [], arguments), closure: closure)
+  }
+
+  /// The call of a method that assigns no attribute.
+  mutating func inline(_ call: MethodCallNode) throws(Unsupported) -> TypedRegister {
+    let (method, variables) = try method(of: call)
+    return try inline(method, variables, closure: nil)
+  }
+
+  /// The call of a method as a whole step.
+  mutating func inline(statement call: MethodCallNode) throws(Unsupported) {
+    let (method, variables) = try method(of: call)
+    guard let body = method.code.bodyWithoutSQLRules, method.code.captureSlots.isEmpty else { throw Unsupported() }
+    code.inlined += [method.code, body]
+    locals = variables
+    var merge: Merge = Merge(end: makeLabel(), isStatement: true)
+    try inline([body], &merge)
+    bind(merge.end)
+    locals = nil
+  }
+
+  /// The method that the class of the present receiver has, and the values of its parameters.
+  private mutating func method(
+    of call: MethodCallNode
+  ) throws(Unsupported) -> (method: ScriptFunction, variables: [Int: TypedRegister]) {
+    let receiver: TypedRegister = try value(call.target)
+    // The nodes report arguments that do not fit.
+    guard let method = try checkedClass(of: receiver).methods[call.name], method.code !== function?.code,
+      let bound = try? MethodInvocation(method, call.arguments, session, span: call.span)
     else { throw Unsupported() }
-    var inner: [Int: TypedRegister] = [:]
-    for index in function.parameters.list.indices {
-      var argument = index < arguments.count ? arguments[index] : nil
+    code.inlined.append(bound)
+    return (method, try parameters(of: method, given: [receiver], bound.argumentNodes))
+  }
+
+  /// The values of the parameters of a call, by their slots.
+  /// - Parameter given: the values of the implicit ones.
+  private mutating func parameters(
+    of function: ScriptFunction, given: [TypedRegister], _ arguments: [Node]
+  ) throws(Unsupported) -> [Int: TypedRegister] {
+    let list: [FunctionParameter] = function.parameters.list
+    guard !list.dropFirst(given.count).contains(where: \.isMutable), given.count + arguments.count <= list.count else {
+      throw Unsupported()
+    }
+    var variables: [Int: TypedRegister] = [:]
+    for index in given.indices { variables[index + 1] = given[index] }
+    for index in given.count..<list.count {
+      var argument = index - given.count < arguments.count ? arguments[index - given.count] : nil
       if (argument as? ConstantNode)?.value.isMissing ?? (argument == nil) {
         argument = index < function.code.defaults.count ? function.code.defaults[index] : nil
       }
       guard let argument else { throw Unsupported() }
-      inner[index + 1] = try value(argument)
+      variables[index + 1] = try value(argument)
     }
+    return variables
+  }
+
+  private mutating func inline(
+    _ function: ScriptFunction, _ parameters: [Int: TypedRegister], closure: TypedRegister?
+  ) throws(Unsupported) -> TypedRegister {
+    guard let body = function.code.bodyWithoutSQLRules else { throw Unsupported() }
+    var inner: [Int: TypedRegister] = parameters
     for (index, slot) in function.code.captureSlots.enumerated() {
       guard let closure, let captured = function.captures?.withCell(index, { $0.raw }),
         captured.kindByte != HeapKind.table.byte
@@ -60,9 +109,10 @@ extension StepCompiler {
       try spendFuel()
       switch statement {
       case let block as BlockAction: rest += block.members.reversed()
-      case let action as AssignAction: try define(action.place, as: try value(action.value.node))
+      case let action as AssignAction: try define(action.place, as: try value(action.value.node), merge)
       case let action as UpdateAction:
-        try define(action.place, as: try call(action.operation, try read(action.place), try value(action.value.node)))
+        let (old, operand): (TypedRegister, TypedRegister) = (try read(action.place), try value(action.value.node))
+        try define(action.place, as: try call(action.operation, old, operand), merge)
       case let choice as IfAction:
         try inline(if: choice.condition, rest + [choice.then], &merge)
         if let otherwise = choice.otherwise { rest.append(otherwise) }
@@ -74,19 +124,31 @@ extension StepCompiler {
       default: throw Unsupported()
       }
     }
-    throw Unsupported()
+    guard merge.isStatement else { throw Unsupported() }
+    endStatement(merge)
+  }
+
+  /// Ends a branch of a method whose value is not used. No check follows, so its assignments can take effect.
+  mutating func endStatement(_ merge: Merge) {
+    emit(attributeStores)
+    emit(.jump, target: merge.end)
   }
 
   private mutating func inline(if condition: Node, _ statements: [Action], _ merge: inout Merge) throws(Unsupported) {
-    let (skip, before) = (makeLabel(), locals)
+    let (skip, before, stores) = (makeLabel(), locals, attributeStores)
     try branch(to: skip, if: condition, is: false)
     try inline(statements, &merge)
     bind(skip)
     locals = before
+    attributeStores = stores
   }
 
-  private mutating func define(_ place: Place, as value: TypedRegister) throws(Unsupported) {
-    guard case .local(let slot) = place.kind, value.sample.isPlain || value.kind == .text else { throw Unsupported() }
-    locals?[slot] = value
+  private mutating func define(_ place: Place, as value: TypedRegister, _ merge: Merge) throws(Unsupported) {
+    switch place.kind {
+    // Code in line changes no container, so it needs no copy of one.
+    case .local(let slot): locals?[slot] = value
+    case .field(let field) where merge.isStatement: attributeStores.append(try attributeStore(of: value, in: field))
+    default: throw Unsupported()
+    }
   }
 }

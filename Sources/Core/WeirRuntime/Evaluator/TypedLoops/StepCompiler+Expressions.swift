@@ -14,6 +14,9 @@ extension StepCompiler {
     switch node {
     case let node as LocalNode: return try read(Place(kind: .local(node.slot), name: node.name))
     case let node as GlobalNode: return try read(Place(kind: .global(node.slot), name: node.name))
+    case let node as FieldNode: return try read(Place(kind: .field(node.place), name: node.name))
+    case let node as MemberNode: return try member(node.name, of: try value(node.target))
+    case let node as MethodCallNode: return try inline(node)
     case let node as ConstantNode where !node.value.isMissing: return constant(node.value.raw)
     case let node as BinaryNode: return try apply(node.operation, try value(node.left.node), try value(node.right.node))
     case let node as KernelOperatorNode: return try apply(node.operation, try value(node.left), try value(node.right))
@@ -62,11 +65,13 @@ extension StepCompiler {
 
   // MARK: Elements
 
-  /// A scalar in a vector or dictionary.
+  /// An element of a vector, or a value in a dictionary.
   struct Element {
     let container: TypedRegister
     let index: TypedRegister
     let tag: UInt64
+    /// For a container of the type ANY, the member from which `tag` is guessed.
+    var member: RawCell?
 
     /// The instructions that read and write it. The usual types of vectors have their own.
     var opcodes: (load: TypedInstruction.Opcode, store: TypedInstruction.Opcode) {
@@ -86,6 +91,7 @@ extension StepCompiler {
     switch HeapKind(byte: container.sample.kindByte) {
     case .vector where index.sample.isInteger:
       let vector: Vector = container.sample.unsafeObject(as: Vector.self)
+      if vector.storage == .any { return try member(of: container, at: index) }
       type = vector.rowType
       if type == .symbol || type == .string || type == .decimal32 || type == .decimal64 {
         guesses.append(vector.scalarTag)
@@ -95,6 +101,10 @@ extension StepCompiler {
       let dictionary = container.sample.unsafeObject(as: DictionaryObject.self)
       guard !dictionary.isShared else { throw Unsupported() }
       type = dictionary.valueType
+      if type == .any { return try member(of: container, at: index) }
+      if type == .symbol || type == .string {
+        return Element(container: container, index: index, tag: UInt64(type.rawValue))
+      }
     default: throw Unsupported()
     }
     return Element(container: container, index: index, tag: try guess(type))
@@ -123,11 +133,14 @@ extension StepCompiler {
   }
 
   mutating func load(_ element: Element) throws(Unsupported) -> TypedRegister {
+    if let sample = element.member { return try borrow(.member, like: sample, element.container, element.index) }
     guard ElementType(rawValue: UInt8(truncatingIfNeeded: element.tag))?.isLiteral == true else {
       return try produce(element.opcodes.load, element.tag, element.container, element.index)
     }
+    if let text = earlierLoad(.loadText, element.container, element.index)?.result { return text }
     let text: TypedRegister = program.makeText()
     emit(.loadText, result: text, element.container, element.index, failure: Self.retry)
+    loads.append(code.drafts[code.drafts.count - 1])
     return text
   }
 
@@ -368,10 +381,13 @@ extension StepCompiler {
     var result: TypedRegister?
     /// Whether each branch returns its value from a `TypedFunction`.
     var endsFunction = false
+    /// Whether the branches are those of a method whose value is not used. They may assign attributes.
+    var isStatement: Bool = false
   }
 
   /// Ends a branch. The first one decides the type; a branch with another type leaves the step to the nodes.
   mutating func give(_ value: TypedRegister, to merge: inout Merge) throws(Unsupported) {
+    guard !merge.isStatement else { return endStatement(merge) }
     guard value.sample.isPlain else { throw Unsupported() }
     guard !merge.endsFunction else { return emit(.finish, value) }
     let result = if let result = merge.result { result } else { try temporary(value.tag, .merged) }

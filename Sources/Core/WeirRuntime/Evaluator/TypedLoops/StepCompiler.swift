@@ -27,6 +27,10 @@ struct StepCompiler {
   var fuel = 400
   /// The variables of the function that is compiled in line, by their slots; nil outside of one.
   var locals: [Int: TypedRegister]?
+  /// The assignments of attributes on the way to this point of a method in line. They take effect at its end.
+  var attributeStores: [AttributeStore] = []
+  /// The loads that all paths to this point have made.
+  var loads: [StepCode.Draft] = []
   /// Nil for a step of a loop.
   var function: CompiledFunction?
 
@@ -112,14 +116,15 @@ struct StepCompiler {
     let values = program.cursors[cursor]
     let isRange = values.tag != noFastPath
     guard let slot = slot(of: place) else { throw Unsupported() }
-    guard let tag = isRange ? values.tag : values.vector.scalar(at: 0)?.tag else { throw Unsupported() }
-    guesses += [tag, isRange ? 1 : 0]
+    let numberTag: UInt64? = isRange ? values.tag : values.vector.scalar(at: 0)?.tag
+    guard let tag = numberTag ?? Self.memberTag(of: values) else { throw Unsupported() }
+    let opcode: TypedInstruction.Opcode = isRange ? .nextNumber : numberTag != nil ? .nextElement : .nextMember
+    guesses += [tag, UInt64(opcode.rawValue)]
     let keepsTag: Bool = known.updateValue(tag, forKey: slot) == tag
     defer { code.drafts[code.drafts.count - 1].keepsTag = keepsTag }
     emit(
-      isRange ? .nextNumber : .nextElement, result: variable(slot, tag: tag), stateRegister, tag: tag,
-      target: label(body),
-      failure: Self.retry, cursor: cursor)
+      opcode, result: variable(slot, tag: tag), stateRegister, tag: tag, target: label(body), failure: Self.retry,
+      cursor: cursor)
   }
 
   private mutating func compile(_ action: Action) throws(Unsupported) {
@@ -129,13 +134,30 @@ struct StepCompiler {
       let operand = try value(action.value.node)
       try assign(try call(action.operation, try read(action.place), operand), to: action.place)
     case let action as VariableElementAction: try compile(action)
-    case let action as ExpressionAction: if try appendRow(action.node) { known = [:] } else { try append(action.node) }
+    case let action as ExpressionAction:
+      if let call = action.node as? MethodCallNode { return try inline(statement: call) }
+      if try appendRow(action.node) { known = [:] } else { try append(action.node) }
     case let block as ProbeBlock where block.members.count == 1: try compile(block.members[0].action)
     case let action as ElementAssignAction:
-      guard case .element(let container, let indices, nil) = action.target else { throw Unsupported() }
-      let (new, matrix) = (try value(action.value), try value(container))
+      let new: TypedRegister = try value(action.value)
+      try store(new, action.operation, in: try element(at: action.target))
+    default: throw Unsupported()
+    }
+  }
+
+  /// The element of a matrix in a variable, or of a member, that an assignment changes in place.
+  private mutating func element(at target: AssignmentTarget) throws(Unsupported) -> Element {
+    switch target {
+    case .element(let container as PartNode, let indices, _) where indices.count == 1:
+      guard let index = indices[0] else { throw Unsupported() }
+      return try element(of: try value(container), at: try value(index))
+    case .element(let container, let indices, nil):
+      let matrix: TypedRegister = try value(container)
       guard matrix.kind == .variable else { throw Unsupported() }
-      try store(new, action.operation, in: try element(of: matrix, at: indices))
+      return try element(of: matrix, at: indices)
+    case .member(let container, let name, _)
+    where container is PartNode || container is LocalNode || container is GlobalNode:
+      return try entry(of: try value(container), named: name)
     default: throw Unsupported()
     }
   }
@@ -157,6 +179,7 @@ struct StepCompiler {
   private mutating func store(
     _ value: TypedRegister, _ operation: BinaryOperation?, in element: Element
   ) throws(Unsupported) {
+    guard element.member == nil else { throw Unsupported() }
     var new = value
     if let operation { new = try call(operation, try load(element), value) }
     if new.sample.isInteger, element.tag == Cell.doubleTag { new = try converted(new, to: element.tag) }
@@ -170,6 +193,7 @@ struct StepCompiler {
     guard let (function, arguments) = (node as? CallNode)?.parts, function === session.catalog.function("append!"),
       arguments.count == 2,
       (arguments[0] as? LocalNode)?.isConstant == false || (arguments[0] as? GlobalNode)?.isConstant == false
+        || arguments[0] is FieldNode
     else { throw Unsupported() }
     var new: TypedRegister = try value(arguments[1])
     let container: TypedRegister = try value(arguments[0])
@@ -186,7 +210,7 @@ struct StepCompiler {
   }
 
   /// Converts a scalar for a vector whose elements have `tag`.
-  private mutating func stored(_ value: TypedRegister, as tag: UInt64) throws(Unsupported) -> TypedRegister {
+  mutating func stored(_ value: TypedRegister, as tag: UInt64) throws(Unsupported) -> TypedRegister {
     guard value.tag != tag else { return value }
     let type: ElementType? = ElementType(rawValue: UInt8(truncatingIfNeeded: tag))
     switch (value.tag, tag) {
@@ -216,6 +240,9 @@ struct StepCompiler {
 
   /// - Parameter isTable: whether the variable has to hold a table. Otherwise it must not.
   mutating func read(_ place: Place, isTable: Bool = false) throws(Unsupported) -> TypedRegister {
+    if case .field(let field) = place.kind, !isTable {
+      return try attribute(field.index, of: try instance(of: field))
+    }
     if let locals {
       guard case .local(let slot) = place.kind, let register = locals[slot], !isTable else { throw Unsupported() }
       return register
@@ -234,14 +261,19 @@ struct StepCompiler {
   }
 
   private mutating func assign(_ value: TypedRegister, to place: Place) throws(Unsupported) {
+    if case .field(let field) = place.kind { return emit([try attributeStore(of: value, in: field)]) }
     let isLast: Bool = code.drafts.last?.result?.words == value.words
     // The instruction that loads a string releases the old value itself.
     let loadsText: Bool = value.kind == .text && isLast
-    guard value.sample.isPlain || loadsText, let slot = slot(of: place) else { throw Unsupported() }
+    guard value.sample.isPlain || value.sample.isAssignedByReference, let slot = slot(of: place) else {
+      throw Unsupported()
+    }
     let target = variable(slot, tag: value.tag)
     let holdsScalar = known[slot].map { RawCell(tag: $0, bits: 0).isPlain } ?? false
-    if loadsText || holdsScalar && value.kind == .value && isLast {
+    if loadsText || holdsScalar && value.sample.isPlain && value.kind == .value && isLast {
       code.drafts[code.drafts.count - 1].result = target
+    } else if !value.sample.isPlain {
+      emit(.assignReference, result: target, value, tag: value.tag)
     } else {
       emit(holdsScalar ? .move : .assign, result: target, value, tag: value.tag)
     }
@@ -287,7 +319,10 @@ struct StepCompiler {
     return code.labels.count - 1
   }
 
-  mutating func bind(_ label: Int) { code.labels[label] = .draft(code.drafts.count) }
+  mutating func bind(_ label: Int) {
+    code.labels[label] = .draft(code.drafts.count)
+    loads = []
+  }
 
   private mutating func label(_ step: Int) -> Int {
     code.labels.append(.step(StepRequest(step: step, known: known)))

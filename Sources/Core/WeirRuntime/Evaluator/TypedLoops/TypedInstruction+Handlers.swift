@@ -51,6 +51,12 @@ extension TypedInstruction.Opcode {
     case .checkTag: return handleCheckTag
     case .checkCode: return handleCheckCode
     case .capture: return handleCapture
+    case .checkClass: return handleCheckClass
+    case .member: return handleMember
+    case .attribute: return handleAttribute
+    case .storeAttribute: return handleStoreAttribute
+    case .assignReference: return handleAssignReference
+    case .nextMember: return handleNextMember
     case .operation: return handleOperation
     case .element: return handleElement
     case .function: return handleFunction
@@ -163,6 +169,12 @@ private typealias Raw = UnsafeMutableRawPointer
 @c private func handleCheckTag(_ at: Raw) -> Raw { run(at) { $0.left.tag == $0.pointee.tag ? $0 + 1 : $0.failure } }
 @c private func handleCheckCode(_ at: Raw) -> Raw { run(at) { $0.checkCode() } }
 @c private func handleCapture(_ at: Raw) -> Raw { run(at) { $0.capture() } }
+@c private func handleCheckClass(_ at: Raw) -> Raw { run(at) { $0.checkClass() } }
+@c private func handleMember(_ at: Raw) -> Raw { run(at) { $0.giveChecked($0.left.member(at: $0.right)) } }
+@c private func handleAttribute(_ at: Raw) -> Raw { run(at) { $0.giveChecked($0.attribute(of: $0.left).pointee.raw) } }
+@c private func handleStoreAttribute(_ at: Raw) -> Raw { run(at) { $0.storeAttribute() } }
+@c private func handleAssignReference(_ at: Raw) -> Raw { run(at) { $0.assign(reference: $0.left) } }
+@c private func handleNextMember(_ at: Raw) -> Raw { run(at) { $0.nextMember() } }
 @c private func handleOperation(_ at: Raw) -> Raw {
   run(at) { $0.giveChecked($0.pointee.operation.apply(scalars: $0.left, $0.right)) }
 }
@@ -352,7 +364,7 @@ extension UnsafeMutablePointer<TypedInstruction> {
 
   @inline(__always)
   fileprivate func loadText() -> Self {
-    Cell.loadText(from: left, at: right.integer, into: resultCell) ? self + 1 : failure
+    Cell.loadText(from: left, at: right, into: resultCell) ? self + 1 : failure
   }
 
   @inline(never)
@@ -427,9 +439,52 @@ extension UnsafeMutablePointer<TypedInstruction> {
 
   @inline(__always)
   fileprivate func storeElement() -> Self {
-    // An error leaves the vector unchanged, and the nodes report it.
-    (try? Vector.store(left, in: pointee.result.unsafelyUnwrapped.pointee, at: right.integer)) == true
-      ? self + 1 : failure
+    // An error leaves the container unchanged, and the nodes report it.
+    (try? pointee.result.unsafelyUnwrapped.pointee.replace(at: right, by: left)) == true ? self + 1 : failure
+  }
+
+  @inline(__always)
+  fileprivate func checkClass() -> Self {
+    let fits: Bool = left.withObject(as: InstanceObject.self) { instance in
+      instance.proxy == nil && Unmanaged.passUnretained(instance.classObject.identity).toOpaque() == pointee.subject
+    }
+    return fits ? self + 1 : failure
+  }
+
+  /// The attribute number `right`.
+  @inline(__always)
+  fileprivate func attribute(of instance: RawCell) -> UnsafeMutablePointer<Cell> {
+    instance.withObject(as: InstanceObject.self) { $0.fields } + Int(truncatingIfNeeded: right.bits)
+  }
+
+  @inline(__always)
+  fileprivate func storeAttribute() -> Self {
+    let value: RawCell = RawCell(tag: pointee.tag, bits: left.bits)
+    attribute(of: pointee.result.unsafelyUnwrapped.pointee).initialize(to: Cell(owning: value))
+    return self + 1
+  }
+
+  /// The old value may own the new one, so it is released last.
+  @inline(__always)
+  @discardableResult
+  fileprivate func assign(reference value: RawCell) -> Self {
+    replace(resultCell, LoadedOperand(raw: value, isOwned: false).cell())
+    return self + 1
+  }
+
+  @inline(never)
+  fileprivate func nextMember() -> Self {
+    guard cursor.pointee.remaining > 0 else { return self + 1 }
+    let (members, index): (RawCell, RawCell) = (cursor.pointee.vector, .long(cursor.pointee.position))
+    let member: RawCell? = members.member(at: index)
+    guard member?.tag ?? Cell.stringTag == pointee.tag, state.pointee.countQuietTurn() else { return failure }
+    if let member {
+      assign(reference: member)
+    } else if !Cell.loadText(from: members, at: index, into: resultCell) {
+      return failure
+    }
+    cursor.pointee.advance()
+    return target
   }
 
   /// Whether a vector has an element of the instruction's type at the index `right`.

@@ -39,6 +39,15 @@ struct TypedInstruction {
     case checkCode
     /// `result` is the captured value number `right` of the closure `left`. Fails unless it has `tag`.
     case capture
+    /// Fails unless the instance `left` is of the class with the identity `subject`, and of this session.
+    case checkClass
+    /// `result` is the member `left[right]` of a tuple or dictionary, or the attribute number `right` of an instance.
+    /// The container keeps the reference. They fail unless it has `tag`.
+    case member, attribute
+    /// The attribute number `right` of the instance `result` becomes `left`. Both values are inline scalars.
+    case storeAttribute
+    /// `assign` for an object that an assignment does not copy.
+    case assignReference
     /// `result = left operation right`, `left[right]` and `subject(left)`. They fail unless the result has `tag`.
     case operation, element, function
     /// `result` is the value of the `ScalarCallSite` at `subject`. Fails unless it has `tag`.
@@ -49,7 +58,7 @@ struct TypedInstruction {
     case append
     /// `element` and `tableCell` for a string. `result` is a cell that owns its value.
     case loadText, tableText
-    /// `result[right] = left` in a vector. Fails when that needs more than a store.
+    /// `result[right] = left` in a vector or dictionary. Fails when that needs more than a store.
     case storeElement
     /// `element` and `storeElement` for a vector whose elements have `tag` and so many bits.
     case load8, load32, load64, loadFloat, store8, store32, store64
@@ -77,6 +86,8 @@ struct TypedInstruction {
     /// unless the value has `tag`, when `result` holds an object, and when the turn needs `checkTurn` of the
     /// `ExecutionState` at `left`.
     case nextNumber, nextElement
+    /// The same for a string or a member of a tuple. It releases the old value.
+    case nextMember
     /// Counts a turn and goes to `target`. Fails when the turn needs `checkTurn`.
     case turn
     case endCursor
@@ -127,7 +138,7 @@ struct TypedInstruction {
 struct TypedRegister {
   enum Kind {
     case variable, constant
-    /// A temporary that one instruction writes.
+    /// A temporary that one instruction writes. It borrows a reference, which is valid until the step changes something.
     case value
     /// A temporary that several branches write.
     case merged
