@@ -147,7 +147,8 @@ import WeirTables
           return (j, x)
         }
         a = 1.0 + (1..40) % 7; b = 0.5 * (1..40); c = 3.0 + (1..40) % 3; b[9] = \(special)
-        r = f(a, \(pick(["b", "b", "a"])), c, \(pick(["0.75", "0.75", special])), 3)
+        \(pick(["", "", "b = a"]))
+        r = f(a, b, c, \(pick(["0.75", "0.75", special])), 3)
         """
       let typed = LoopRun(script, threshold: 0, machineCode: 1)
       #expect(typed.lines == LoopRun(script, threshold: .max).lines, "\(script)")

@@ -38,6 +38,12 @@ import WeirTables
     return table
   }
 
+  /// Turns the logged writes into files.
+  private static func endingLog(_ table: DatabaseTable) throws -> DatabaseTable {
+    try table.addColumns(["late"], like: [ints([])])
+    return table
+  }
+
   private static func open(on disk: any Disk) throws -> DatabaseTable {
     let catalog = catalog(disk)
     return try catalog.table("pt", in: try catalog.database(directory))
@@ -195,7 +201,9 @@ import WeirTables
           }
           expected = states[index + 1]
           #expect(try Self.contents(table) == expected, "step \(step)")
-          #expect(try Self.contents(DatabaseTable(opening: 1, in: table.database)) == expected, "step \(step)")
+          let reader = DatabaseCatalog(DatabaseHome("/home/weir", on: memory, isReadOnly: true))
+          let found = try reader.table("pt", in: reader.database(Self.directory))
+          #expect(try Self.contents(found) == expected, "step \(step)")
         }
         isLast = memory.changeCount < step
       }
@@ -352,7 +360,7 @@ import WeirTables
   /// A file that another process has removed is no damage to who only reads: what has taken its place is there.
   @Test func aReaderGoesOnWithWhatIsThere() throws {
     let memory = MemoryDisk()
-    let table = try DatabaseTests.make(on: memory)
+    let table = try DatabaseTests.endingLog(DatabaseTests.make(on: memory))
     let catalog = DatabaseCatalog(DatabaseHome("/home/weir", on: memory, isReadOnly: true))
     let reader = try catalog.table("pt", in: try catalog.database(DatabaseTests.directory))
     let view = try reader.partitions()
@@ -367,7 +375,7 @@ import WeirTables
     let memory = MemoryDisk()
     let table = try DatabaseTests.make(on: memory)
     for value in 0..<300 { try table.append(DatabaseTests.rows([1], [value])) }
-    let listing = try table.listing(withBytes: false)[0]
+    let listing = try DatabaseTests.endingLog(table).listing(withBytes: false)[0]
     #expect(listing.rowCount == 302)
     #expect(listing.fileCount <= 9)
     let folder = "/home/weir/dfs/stock/1/1.table"
@@ -402,7 +410,7 @@ import WeirTables
   @Test func readersKeepTheirRows() throws {
     let memory = MemoryDisk()
     // `EmptyDirectories` knows only paths, so a writer of another test would keep the directory.
-    let table = try DatabaseTests.make(on: memory, home: "/home/readers")
+    let table = try DatabaseTests.endingLog(DatabaseTests.make(on: memory, home: "/home/readers"))
     let folder = "/home/readers/dfs/stock/2/1.table"
     var view: (any PartitionView)? = try table.partitions()
     try table.update(.delete, choosing: { $0.all }) { _ in [] }
