@@ -80,6 +80,7 @@ def test_the_library_exports_the_header_and_needs_only_the_system(venv):
     dynamic = subprocess.check_output(["readelf", "--dynamic", package / "libweir.so"], text=True)
     assert set(re.findall(r"NEEDED.*\[(.*?)\.so", dynamic)) <= SYSTEM_LIBRARIES
     assert re.findall(r"PATH\).*\[(.*)\]", dynamic) in ([], ["$ORIGIN"])
+    assert "STATIC_TLS" not in dynamic, "dlopen has little room for such thread-local variables"
     symbols = subprocess.check_output(["nm", "--dynamic", "--defined-only", package / "libweir.so"], text=True)
     declared = re.findall(r"\b(weir_\w+)\((?!\*)", (package / "include/weir.h").read_text())
     assert set(symbols.split()[2::3]) == set(declared)

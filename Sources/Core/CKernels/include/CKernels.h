@@ -24,7 +24,9 @@ size_t weir_stack_size(void);
 
 /// A release on a stack that has grown below this address has to wait. `UINTPTR_MAX` until `ReleaseQueue` sets it, and
 /// while releases wait.
-extern _Thread_local uintptr_t weir_release_limit __attribute__((tls_model("initial-exec")));
+/// With the model `initial-exec`, all thread-local variables of the shared library would have to fit into the small
+/// reserve that `dlopen` has for them, and each file with a `Mutex` adds one.
+extern _Thread_local uintptr_t weir_release_limit;
 
 static inline bool weir_release_must_wait(void) { return (uintptr_t)__builtin_frame_address(0) < weir_release_limit; }
 static inline uintptr_t weir_frame_address(void) { return (uintptr_t)__builtin_frame_address(0); }
