@@ -89,6 +89,8 @@ import WeirTables
     "d = dict(`a`b, `x`y); n = 0; for (i in 0:20) { k = `a`b`c[i % 3]; v = d[k]; if (v == `x) n += 1; d[`a] = string(i) }",
     "w = `one`two``three; n = 0; for (i in 0:5) { for (x in w) { if (x == `two) last = x; n += strlen(x) }; w[1] = `z }",
     "t = (`a, 1, sum, `b, 1..2); n = 0; for (i in 0:5) { for (x in t) { y = x; n += 1 } }; undef(`t); undef(`x); undef(`y)",
+    // An inner call loads the same members as its caller.
+    "def f(t, i) { if (i <= 0) return 0; return f(t, t[i]) + t[i] }; s = 0; for (k in 0:9) s += f((0, 0, 1, 2, 3, 4), 5)",
     // A method fails after it has assigned, or reaches one instance by two names.
     """
     class A { n :: INT \n v :: DOUBLE \n def A() { n = 0; v = 0.0 } \n

@@ -70,6 +70,8 @@ extension StepCompiler {
     let result = try temporary(own.resultTag)
     emit(.recurse, result: result, stateRegister, target: own.start, failure: Self.retry)
     code.drafts[code.drafts.count - 1].instruction.subject = UnsafeMutableRawPointer(address)
+    // The call does not save the temporaries of its arguments.
+    loads = []
     return result
   }
 }
