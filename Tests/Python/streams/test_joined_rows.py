@@ -27,12 +27,16 @@ door = syncDict(STRING, BOOL)
 def hold(door, msg) { do { sleep(1) } while (!door[`open]) }
 go
 topic = subscribeTable(tableName=`gate, actionName=`hold, handler=hold{door})
-def feed(mutable door, targets, rows, sides, ends) {
+def feed(mutable door, targets, rows, sides, ends, breaks) {
   start = 0
   for (end in ends) {
     door[`open] = false
     if (end > start + 1) tableInsert(gate, 1)
-    for (i in start:end) { target = targets[sides[i]]; target.append!(rows[i:(i + 1)]) }
+    first = start
+    for (i in start:end) {
+      if (i + 1 < end && !breaks[i]) continue
+      target = targets[sides[first]]; target.append!(rows[first:(i + 1)]); first = i + 1
+    }
     door[`open] = true
     flushStreaming()
     start = end
@@ -206,7 +210,10 @@ def rows(chance, has_sides):
     sides = [chance.randrange(2) if has_sides else 0 for _ in times]
     ends = sorted({ROWS, 1, 2, 40, *(chance.randrange(1, ROWS) for _ in range(chance.randrange(1, 8)))})
     table = f"make(table(timestamp({times}) as time, {keys} as sym, {prices} as price, long({quantities}) as qty))"
-    return f"\nfeed(door, (a, b), {table}, {sides}, {ends})\n"
+    # Half of the feeds also have messages of several rows.
+    share = chance.choice([1, 0.4])
+    breaks = [int(chance.random() < share) for _ in times]
+    return f"\nfeed(door, (a, b), {table}, {sides}, {ends}, {breaks})\n"
 
 
 def run(folder, script, *settings):

@@ -25,6 +25,8 @@ final class HandlerRoute {
   var lookup: Table? { joined?.takeUnretainedValue() }
   /// Whether a row may give several.
   private(set) var multipliesRows: Bool = false
+  /// Whether each row gives exactly one.
+  private(set) var keepsRows: Bool = true
 
   init(to engine: StreamEngine, input: Int, columnCount: Int) {
     self.engine = engine
@@ -48,6 +50,7 @@ final class HandlerRoute {
     target = .passUnretained(table)
     if source.plainName == call.message { return }
     guard let (query, read) = source.plainQuery else { return nil }
+    keepsRows = query.conditions.isEmpty && read.plainName == call.message
     var columns: JoinedColumns = JoinedColumns(rows)
     var inputs: [TableSnapshot] = [rows]
     if read.plainName != call.message {

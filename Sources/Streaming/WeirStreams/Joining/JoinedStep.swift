@@ -2,13 +2,13 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// The single rows that a worker handles in one step: those of one subscription, or of the two that feed a join.
+/// The small messages that a worker handles in one step: those of one subscription, or of the two that feed a join.
 ///
 /// No row overtakes one of another subscription, unless their order changes no result.
 final class JoinedStep {
   struct Part {
     let subscription: Subscription
-    /// Runs and single rows, with consecutive offsets.
+    /// Runs and single messages, with consecutive offsets.
     let rows: [WaitingRows]
     let input: Int
 
@@ -31,62 +31,81 @@ final class JoinedStep {
 
   private(set) var parts: [Part] = []
   let failures: JoinedFailures
-  /// Set by a handler that has changed nothing, and has to get each row by itself.
+  /// Set by a handler that has changed nothing, and has to get each message by itself.
   var isLeftToSingleCalls: Bool = false
 
   /// Begins a step. Called under the monitor of the hub.
   /// - Parameter due: the subscriptions that wait for the worker.
-  /// - Returns: nil, with nothing done, unless several rows can go together.
+  /// - Returns: nil, with nothing done, unless several messages can go together.
   @inline(never)
   init?(beginningWith first: Subscription, among due: [Subscription], _ worker: StreamWorker, at now: Int64) {
     let join: StreamEngine? = first.joining.route?.engine.flatMap { $0.engineKind.isJoin ? $0 : nil }
-    guard first.joinableRowCount() > (join != nil && due.count > 1 ? 0 : 1), first.mayJoinRows else { return nil }
+    guard first.joinableCount() > (join != nil && due.count > 1 ? 0 : 1), first.mayJoinRows else { return nil }
     var partner: Subscription?
     var end: Int = .max
     for other in due where other !== first {
       if let join, partner == nil, let route = other.joining.route, route.engine === join,
-        route.input != first.joining.route?.input, other.joinableRowCount() > 0, other.mayJoinRows,
+        route.input != first.joining.route?.input, other.joinableCount() > 0, other.mayJoinRows,
         other.progress.store == nil || other.pipelineNode.owner?.rounds.journal != nil
       {
         partner = other
       } else if other.firstArrival < end, !first.isIndependent(of: other) {
         end = other.firstArrival
-        if join == nil, first.singleRows(before: end).count < 2 { return nil }
+        if join == nil, first.joinableMessages(before: end).count < 2 { return nil }
       }
     }
-    end = first.singleRows(before: partner?.singleRows(before: end).end ?? end).end
+    end = first.joinableMessages(before: partner?.joinableMessages(before: end).end ?? end).end
     let counts: (own: Int, other: Int) = (
-      first.singleRows(before: end).count, partner?.singleRows(before: end).count ?? 0
+      first.joinableMessages(before: end).count, partner?.joinableMessages(before: end).count ?? 0
     )
     guard counts.own > 0, counts.own + counts.other > 1 else { return nil }
     failures = JoinedFailures(collecting: first.misfits)
     for case let (subscription?, count) in [(first, counts.own), (partner, counts.other)] where count > 0 {
-      let rows: [WaitingRows] = subscription.takeSingleRows(count, for: worker, at: now)
+      let rows: [WaitingRows] = subscription.takeJoinedMessages(count, for: worker, at: now)
       parts.append(Part(subscription: subscription, rows: rows, input: subscription.joining.route?.input ?? 0))
       first.shareOrigin(of: subscription)
     }
-    worker.mayRest = counts.own < first.joining.rowsMax
+    worker.mayRest = first.stepRowCount < first.joining.rowsMax
   }
 
-  /// Its rows in the order of their arrival. The cause of each is its index here.
+  /// Its messages in the order of their arrival. The cause of each is its index here.
   private(set) lazy var order: [JoinedMessages.Message] = makeOrder()
 
   @inline(never)
   private func makeOrder() -> [JoinedMessages.Message] {
-    var arrivals: [[Int]] = [[], []]
+    var sides: [[(arrival: Int, rows: Range<Int>)]] = [[], []]
     for part in parts {
-      var own: [Int] = []
-      for run in part.rows { for row in 0..<run.rowCount { own.append(run.arrival + row * run.stride) } }
-      arrivals[part.input] = own
+      var own: [(arrival: Int, rows: Range<Int>)] = []
+      own.reserveCapacity(part.rows.reduce(0) { $0 + $1.messageCount })
+      var first: Int = 0
+      for run in part.rows {
+        let size: Int = run.stride > 0 ? 1 : run.rowCount
+        for index in 0..<run.messageCount {
+          own.append((run.arrival + index * run.stride, first..<first + size))
+          first += size
+        }
+      }
+      sides[part.input] = own
     }
-    let (left, right): ([Int], [Int]) = (arrivals[0], arrivals[1])
+    let (left, right) = (sides[0], sides[1])
     var next: (left: Int, right: Int) = (0, 0)
     return (0..<left.count + right.count).map { cause in
-      let isLeft: Bool = next.right == right.count || next.left < left.count && left[next.left] < right[next.right]
-      let row: Int = isLeft ? next.left : next.right
+      let isLeft: Bool =
+        next.right == right.count || next.left < left.count && left[next.left].arrival < right[next.right].arrival
+      let rows: Range<Int> = isLeft ? left[next.left].rows : right[next.right].rows
       if isLeft { next.left += 1 } else { next.right += 1 }
-      return JoinedMessages.Message(input: isLeft ? 0 : 1, rows: row..<row + 1, cause: cause)
+      return JoinedMessages.Message(input: isLeft ? 0 : 1, rows: rows, cause: cause)
     }
+  }
+
+  /// The order as the bytes of a `JournalEntry`.
+  var turns: [UInt8] {
+    var bytes: [UInt8] = []
+    for message in order {
+      bytes.append(message.input == parts[0].input ? 0 : 1)
+      for _ in message.rows.dropFirst() { bytes.append(2) }
+    }
+    return bytes
   }
 
   func messages() throws -> JoinedMessages {
@@ -113,11 +132,13 @@ extension StreamHub {
       let calls: Bool = !isAdmitted || step.isLeftToSingleCalls
       var runs: [[WaitingRows]] = [[], []]
       for part in step.parts {
-        for run in part.rows { for row in 0..<run.rowCount { runs[part.input].append(run.part(row..<row + 1)) } }
+        for run in part.rows {
+          for row in 0..<run.messageCount { runs[part.input].append(run.stride > 0 ? run.part(row..<row + 1) : run) }
+        }
       }
       for message in step.order {
         let subscription: Subscription = step.parts[step.parts[0].input == message.input ? 0 : 1].subscription
-        let row: WaitingRows = runs[message.input][message.rows.lowerBound]
+        let row: WaitingRows = runs[message.input][outcomes[message.input].count]
         outcomes[message.input].append(
           calls
             ? carryOut(.message(row), for: subscription)
@@ -151,7 +172,7 @@ extension StreamHub {
     if route != nil { joining.noteStep(rowCount: subscription.stepRowCount, endingAt: now) }
   }
 
-  /// Lets single rows gather after a joined step, once all rows from before its last rest are handled. Called under
+  /// Lets messages gather after a joined step, once all rows from before its last rest are handled. Called under
   /// the monitor.
   func rest(_ worker: StreamWorker) {
     guard schedule.due(for: worker).first?.firstArrival ?? .max > worker.restedArrival else { return }

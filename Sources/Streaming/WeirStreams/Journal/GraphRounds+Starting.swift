@@ -76,14 +76,19 @@ private struct RecordedBatch {
     }
     var messages: [JoinedMessages.Message] = []
     var counts: [Int] = [0, 0]
-    func addRow(of input: Int) -> Bool {
+    func addRow(of input: Int, isFurther: Bool = false) -> Bool {
       // A source may have lost rows.
       guard counts[input] < inputs[input].first?.count ?? 0 else { return false }
-      messages.append(.init(input: input, rows: counts[input]..<counts[input] + 1, cause: messages.count))
+      let first: Int = isFurther ? messages.removeLast().rows.lowerBound : counts[input]
+      messages.append(.init(input: input, rows: first..<counts[input] + 1, cause: messages.count))
       counts[input] += 1
       return true
     }
-    for case let input? in turns.map({ sides[$0 == 0 ? 0 : 1] }) { _ = addRow(of: input) }
+    var current: Int?
+    for turn in turns {
+      let input: Int? = turn > 1 ? current : sides[Int(turn)]
+      current = input.flatMap { addRow(of: $0, isFurther: turn > 1) ? $0 : nil }
+    }
     for input in inputs.indices { while addRow(of: input) {} }
     try engine.append(JoinedMessages(messages, of: inputs, JoinedFailures(collecting: nil)))
     return true

@@ -72,16 +72,15 @@ package final class GraphRounds: @unchecked Sendable {
   ) throws {
     let partner: JoinedStep.Part? = step?.parts.dropFirst().first
     try run {
-      guard let journal else { return nil }
-      let round: WriteRound = journal.begin(rows: offsets, of: subscription.pipelineNode.key, runsScript: true) {
+      var turns: JournalEntry?
+      if let step, journal != nil, subscription.joining.route?.engine?.reachesJoin == true {
+        turns = JournalEntry(
+          kind: .turns, round: 0, key: partner?.subscription.pipelineNode.key ?? 0, offsets: partner?.offsets ?? 0..<0,
+          bytes: step.turns)
+      }
+      return journal?.begin(rows: offsets, of: subscription.pipelineNode.key, runsScript: true, turns: turns) {
         subscription.upcomingOffsets(atMost: $0)
       }
-      if let step, subscription.joining.route?.engine?.reachesJoin == true {
-        journal.add(
-          turns: step.order.map { $0.input == step.parts[0].input ? 0 : 1 }, rows: partner?.offsets ?? 0..<0,
-          of: partner?.subscription.pipelineNode.key ?? 0, to: round)
-      }
-      return round
     } _: {
       note(offsets, of: subscription)
       if let partner { note(partner.offsets, of: partner.subscription) }

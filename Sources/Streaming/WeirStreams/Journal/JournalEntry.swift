@@ -11,7 +11,7 @@ struct JournalEntry {
     case note
     case end
     /// The rows of a round are `JoinedMessages`. It has the rows of a second source, if there is one, and a byte for
-    /// each turn: 0 for a row of the first source, and 1 for one of the second.
+    /// each row: 0 or 1 for the source of a row that begins a message, and 2 for a further row of that message.
     case turns
 
     var hasOffsets: Bool { self == .rows || self == .turns }

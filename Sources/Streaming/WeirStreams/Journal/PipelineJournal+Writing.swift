@@ -62,7 +62,8 @@ extension PipelineJournal {
       // A graph computes the rows of its own buffers again.
       let end: Int = try source.queue?.writtenEnd(besides: isOfSubscription ? nil : self, writer, isHurried) ?? .max
       if end < .max, let index = taken[..<count].firstIndex(where: { $0.key == key && $0.offsets.upperBound > end }) {
-        count = index
+        // The turns of a round follow its first entry, and are written with it.
+        count = taken[index].kind == .turns ? index - 1 : index
       }
     }
     guard count > 0 else { return }

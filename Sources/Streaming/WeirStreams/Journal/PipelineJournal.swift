@@ -136,8 +136,10 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
 
   /// - Parameter upcoming: returns the offsets of the batches that wait. They enter the journal together if the last
   ///   round has waited for it.
+  /// - Parameter turns: for a round that passes its messages one by one, in turns with those of a second source.
   func begin(
-    rows offsets: Range<Int>, of source: UInt64, runsScript: Bool, upcoming: (Int) -> [Range<Int>]
+    rows offsets: Range<Int>, of source: UInt64, runsScript: Bool, turns: JournalEntry? = nil,
+    upcoming: (Int) -> [Range<Int>]
   )
     -> WriteRound
   {
@@ -148,19 +150,14 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
       return JournalEntry(kind: .rows, round: round, key: source, offsets: offsets, reach: reach)
     }
     let own: JournalEntry = entry(offsets, number)
-    if planned.popFirst() == offsets {
+    if planned.popFirst() == offsets, turns == nil {
       state.withLock { $0.reach = own.reach }
     } else {
       planned = hasWaited.exchange(false, ordering: .relaxed) ? upcoming(Self.plannedMax)[...] : []
-      add(own, isStart: true)
+      add(own, isStart: true, followedBy: turns)
       for (index, later) in planned.enumerated() { add(entry(later, number + 1 + index), isStart: false) }
     }
     return WriteRound(number, of: id, in: self, runsScript: runsScript)
-  }
-
-  /// Records that a round which has just begun passes its rows one by one, in turns with those of a second source.
-  func add(turns: [UInt8], rows offsets: Range<Int>, of source: UInt64, to round: WriteRound) {
-    add(JournalEntry(kind: .turns, round: round.number, key: source, offsets: offsets, bytes: turns), isStart: false)
   }
 
   func begin(call step: UInt64, with bytes: [UInt8]) -> WriteRound {
@@ -200,12 +197,19 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     if isLong || hasResults || round.hasChanges.load(ordering: .relaxed) { want(count) }
   }
 
-  private func add(_ entry: JournalEntry, isStart: Bool) {
+  private func add(_ entry: JournalEntry, isStart: Bool, followedBy turns: JournalEntry? = nil) {
     state.withLock { own in
       if isStart { own.reach = entry.reach }
       own.pending.append(entry)
       if !entry.kind.beginsRound { own.pending[own.pending.count - 1].reach = own.reach }
       own.entryCount += 1
+      if let turns {
+        own.pending.append(
+          JournalEntry(
+            kind: .turns, round: entry.round, key: turns.key, offsets: turns.offsets, bytes: turns.bytes,
+            reach: own.reach))
+        own.entryCount += 1
+      }
       neededEntry.store(own.entryCount, ordering: .releasing)
     }
   }

@@ -133,7 +133,10 @@ final class HandlerRunner: @unchecked Sendable {
       guard let table = route.table else { return }
       if isTableLost { reportLostTable() }
       let rows: WaitingRows = try step.parts[0].wholeRows()
-      let cuts = MessageCuts(nil, rowCount: route.multipliesRows ? nil : rows.rowCount, to: table)
+      // The results of a query tell their messages only if each had one row.
+      let areSingle: Bool = step.parts[0].rows.allSatisfy { $0.isOfSingleRows }
+      let hasCuts: Bool = !route.multipliesRows && (areSingle || route.keepsRows)
+      let cuts = MessageCuts(areSingle ? nil : step.order, rowCount: hasCuts ? rows.rowCount : nil, to: table)
       step.isLeftToSingleCalls = try !cuts.attempt { try call(rows) }
     }
     try RowLineage.ofTask.withValue(lineage) {

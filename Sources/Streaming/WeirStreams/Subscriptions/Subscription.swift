@@ -360,7 +360,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     server = worker
     if pipelineNode.owner != nil { pipelineNode.pipeline?.visitCount += 1 }
     switch step {
-    case .joined: preconditionFailure("a joined step begins with `takeSingleRows`")
+    case .joined: preconditionFailure("a joined step begins with `takeJoinedMessages`")
     case .load: stepArrivals = 0..<1
     case .filter(let block):
       stepArrivals = block.arrival..<max(block.arrival + 1, arrived.firstArrival ?? .max)
@@ -378,43 +378,46 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
 
   // MARK: Joined steps
 
-  /// The number of rows that wait, if the first of them may begin a joined step; else 0.
-  func joinableRowCount() -> Int {
+  /// At least so many messages wait, if the first of them may begin a joined step; else 0.
+  func joinableCount() -> Int {
     guard let route = joining.route, options.batchRows == 0, history == nil, repeatedEnds.isEmpty else { return 0 }
     closeRows()
-    guard let first = ready.waiting.first, first.isOfSingleRows, first.columnCount == route.columnCount,
+    guard let first = ready.waiting.first, first.isJoinable, first.columnCount == route.columnCount,
       first.offsets.lowerBound >= joining.plannedEnd
     else { return 0 }
-    return ready.rowCount
+    return first.messageCount + ready.count - 1
   }
 
-  /// The single rows at the head of the queue that have come before an arrival number.
-  /// - Returns: their number, and the arrival number of the next rows, or `end` if that is lower.
-  func singleRows(before end: Int) -> (count: Int, end: Int) {
-    var count = 0
+  /// The small messages at the head of the queue that have come before an arrival number.
+  /// - Returns: their number, and the arrival number of the next one, or `end` if that is lower.
+  func joinableMessages(before end: Int) -> (count: Int, end: Int) {
+    var (count, room) = (0, joining.rowsMax)
     for rows in ready.waiting {
       guard rows.arrival < end else { break }
-      guard rows.isOfSingleRows, rows.columnCount == joining.route?.columnCount, count < joining.rowsMax else {
+      guard rows.isJoinable, rows.columnCount == joining.route?.columnCount, room > 0 else {
         return (count, rows.arrival)
       }
-      let own = min(rows.messageCount(before: end), joining.rowsMax - count)
+      let own = min(rows.messageCount(before: end), room)
       count += own
-      if own < rows.rowCount { return (count, min(end, rows.arrival + own * rows.stride)) }
+      room -= rows.stride > 0 ? own : rows.rowCount
+      if own < rows.messageCount { return (count, min(end, rows.arrival + own * rows.stride)) }
     }
     return (count, end)
   }
 
   /// Begins its part of a joined step.
-  /// - Precondition: `singleRows` has found at least so many, and `count` is positive.
-  func takeSingleRows(_ count: Int, for worker: StreamWorker, at now: Int64) -> [WaitingRows] {
+  /// - Precondition: `joinableMessages` has found at least so many, and `count` is positive.
+  func takeJoinedMessages(_ count: Int, for worker: StreamWorker, at now: Int64) -> [WaitingRows] {
     var taken: [WaitingRows] = []
     var left = count
     while left > 0 {
       taken.append(takeMessages(atMost: left))
-      left -= taken[taken.count - 1].rowCount
+      left -= taken[taken.count - 1].messageCount
     }
     begin(.message(taken[0]), by: worker)
-    (lastCall, stepRowCount, begunOffset) = (now, count, taken[taken.count - 1].lastOffset)
+    (lastCall, stepRowCount, begunOffset) = (
+      now, taken.reduce(0) { $0 + $1.rowCount }, taken[taken.count - 1].lastOffset
+    )
     joining.isUnderWay = true
     return taken
   }

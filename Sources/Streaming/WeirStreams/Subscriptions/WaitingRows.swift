@@ -47,6 +47,9 @@ struct WaitingRows: QueuedRows {
 
   /// Whether each row is a message.
   var isOfSingleRows: Bool { stride > 0 || offsets.count == 1 }
+  var messageCount: Int { stride > 0 ? offsets.count : 1 }
+  /// Whether its messages are so small that a call for several of them is cheaper.
+  var isJoinable: Bool { stride > 0 || rowCount <= 1024 && rowCount == offsets.count }
   var lastArrival: Int { arrival + stride * (offsets.count - 1) }
 
   /// The number of messages that have come before an arrival number.
