@@ -82,7 +82,7 @@ final class DeleteAction: Action {
     if let table = table as? DatabaseTable { return try delete(from: table, choosing: choose, frame) }
     try table.update(.delete, choosing: choose) { snapshot in
       let chosen = try chosenRows(of: SourceRows(snapshot, name: qualifier), isPartitioned: true, frame)
-      let kept = chosen.map { RowOrder.rows(below: snapshot.rowCount, without: $0) } ?? []
+      let kept = chosen.map { RowOrder.others(than: $0, below: snapshot.rowCount) } ?? []
       frame.session.matchedRowCount = snapshot.rowCount - kept.count
       return kept
     }

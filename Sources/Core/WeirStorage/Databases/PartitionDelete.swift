@@ -24,7 +24,7 @@ struct PartitionDelete {
       return try write.add(delta, to: partition.labels, width: 0)
     }
     guard source.rowCount == partition.rowCount else { return try write.keep(try allKeptRows(), of: view, place) }
-    try write.keep(deleted.map { RowOrder.rows(below: source.rowCount, without: $0) } ?? [], of: view, place)
+    try write.keep(deleted.map { RowOrder.others(than: $0, below: source.rowCount) } ?? [], of: view, place)
   }
 
   private var deletedCount: Int { deleted?.count ?? source.rowCount }

@@ -92,7 +92,7 @@ extension DatabaseTable {
         let rows = start..<start + view.rowCount(of: partition)
         start = rows.upperBound
         try editor.change(partition) { _ in
-          if kept != nil { return .delete(RowOrder.rows(below: rows.count, without: RowOrder.take(rows, from: &rest))) }
+          if kept != nil { return .delete(RowOrder.others(than: RowOrder.take(rows, from: &rest), below: rows.count)) }
           return .replace(
             changed.reduce(into: [:]) { $0[$1] = next.columns[$1].slice(rows.lowerBound, rows.count) }, rows: nil)
         }

@@ -81,7 +81,10 @@ private struct FirstRowsHeap {
     keys[0].codes.withUnsafeBufferPointer { codes in
       // Most rows are refused by the first key alone.
       var bound = UInt64.max
-      for row in 0..<count where codes[row] <= bound {
+      // In rows that are sorted the other way, such as times for the latest ones, each would replace a kept row.
+      let isBackward = count > 0 && codes[count - 1] < codes[0]
+      for row in stride(from: isBackward ? count - 1 : 0, to: isBackward ? -1 : count, by: isBackward ? -1 : 1)
+      where codes[row] <= bound {
         own.add(row)
         if own.heap.count == capacity { bound = codes[own.heap[0]] }
       }

@@ -6,6 +6,8 @@ package enum RowOrder {
 
   /// - Precondition: all are in `0..<bound`.
   static func sort(_ rows: inout [Int], below bound: Int) {
+    // An index gives the rows of a key from the last one on.
+    if zip(rows, rows.dropFirst()).allSatisfy({ $0 > $1 }) { return rows.reverse() }
     guard rows.count > bound / rowsPerNumberMax, sortDifferent(&rows, below: bound) else { return rows.sort() }
   }
 
@@ -18,10 +20,10 @@ package enum RowOrder {
     return isThere.indices.filter { isThere[$0] }
   }
 
-  /// The rows of `0..<bound` that are not among `rows`, ascending.
-  static func others(than rows: [Int], below bound: Int) -> [Int] {
+  /// The rows of `0..<bound` that are not among `rows`, ascending. -1 stands for none.
+  package static func others(than rows: [Int], below bound: Int) -> [Int] {
     var isThere = [Bool](repeating: false, count: bound)
-    for row in rows { isThere[row] = true }
+    for row in rows where row >= 0 { isThere[row] = true }
     return isThere.indices.filter { !isThere[$0] }
   }
 
@@ -32,13 +34,6 @@ package enum RowOrder {
     let taken = rows.prefix { $0 < range.upperBound }
     rows = rows[taken.endIndex...]
     return taken.map { $0 - range.lowerBound }
-  }
-
-  /// The rows of a table that remain without some others, which may repeat. -1 stands for none.
-  package static func rows(below count: Int, without gone: [Int]) -> [Int] {
-    var isGone = [Bool](repeating: false, count: count)
-    for row in gone where row >= 0 { isGone[row] = true }
-    return isGone.indices.filter { !isGone[$0] }
   }
 
   /// By a bit for each row that is there.
