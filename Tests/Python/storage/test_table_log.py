@@ -28,11 +28,13 @@ def run(script, *options, home="home"):
 
 def create(engine="OLAP"):
     database = f'database("dfs://d", VALUE, 0..3, engine="{engine}")'
-    succeed("--home", "home", "-c", f"{ROWS}t = {database}.createPartitionedTable(rows(1..2), `t, `part{ENGINES[engine]})")
+    succeed(
+        "--home", "home", "-c", f"{ROWS}t = {database}.createPartitionedTable(rows(1..2), `t, `part{ENGINES[engine]})"
+    )
 
 
 def logs(home="home"):
-    return list(Path(home).glob("dfs/d/*.changes"))
+    return list(Path(home).glob("dfs/d/*.table-changes"))
 
 
 @contextmanager
@@ -104,6 +106,30 @@ def test_a_damaged_log_is_reported_and_a_rescue_keeps_the_earlier_writes(damage)
     assert count % 8 == 0 and total == count * (count + 1) // 2
     assert 8 < count < 160 if damage == "flipped" else count == 8
     succeed("verify", "rescued")
+
+
+def test_a_write_to_another_table_keeps_the_files_that_a_rescue_needs():
+    create()
+    with killed_after(APPENDS):
+        (log,) = logs()
+    run('u = database("dfs://d").createDimensionTable(rows(1..2), `u)')
+    log.unlink()
+    succeed("recover", "home", "rescued")
+    assert run(TOTALS, home="rescued") == "8\n36\n"
+
+
+def test_a_delete_after_a_kill_erases_the_files_that_the_log_had_replaced():
+    create()
+    with killed_after(APPENDS):
+        pass
+    run("delete from t where id = 2")
+    assert not any(b"secret2!" in path.read_bytes() for path in Path("home/dfs").rglob("*") if path.is_file())
+
+
+def test_the_end_of_a_process_leaves_a_removed_database_alone():
+    table = 'database("local", VALUE, 0..3).createPartitionedTable(rows(1..2), `t, `part)'
+    succeed("--home", "home", "-c", f'{ROWS}t = {table}\n{APPENDS}rmdir("local", true)')
+    assert not Path("local").exists()
 
 
 def test_the_sample_with_a_log_opens():

@@ -52,6 +52,7 @@ final class DatabaseCheck {
   }
 
   /// A spare copy of the manifest may be older than the newest tables.
+  @_optimize(size)
   private func addUnlistedTables(to state: inout DatabaseState, _ rescue: HomeRescue) throws {
     let highest = try Database.highestTable(in: path, on: disk)
     // A table's number is committed before its name.
@@ -67,6 +68,7 @@ final class DatabaseCheck {
   }
 
   /// A spare copy of the manifest may also be older than the newest partitions.
+  @_optimize(size)
   private func completeScheme(for table: DatabaseTableVersion, _ rescue: HomeRescue) throws -> [DatabaseLevel] {
     var state: DatabaseState = try DatabaseState(reading: manifest, on: disk)
     let earlier: [DatabaseLevel] = state.levels
@@ -81,6 +83,7 @@ final class DatabaseCheck {
     return state.levels
   }
 
+  @_optimize(size)
   private func checkTable(_ table: Int, named name: String, _ database: DatabaseState) throws {
     let (owner, file) = ("the table \(name) of \(database.directory)", Database.manifestPath(of: table, in: path))
     let copy: SpareManifest = SpareManifest(of: file, on: disk)

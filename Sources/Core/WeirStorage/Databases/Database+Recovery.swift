@@ -21,7 +21,7 @@ extension Database {
       }
       // After a crash, the spare copy may name files that are about to be removed.
       try onDisk { try SpareManifest(of: manifestPath(of: number), on: disk).renew() }
-      if let log = logPath(of: number, in: version) { known.insert(log) }
+      if let log = logPath(of: number, in: version) { known.formUnion([log] + version.superseded.map(\.path)) }
       for partition in version.partitions.all {
         let files = partition.files.filter { $0.stored.held == nil }
         guard !files.isEmpty else { continue }

@@ -111,11 +111,17 @@ package final class Database: Sendable {
   var current: DatabaseState { state.withLock { $0 } }
 
   /// Reads the newest version of a table from the disk.
-  func readVersion(of table: Int) throws -> DatabaseTableVersion {
+  /// - Parameter known: an earlier result, which is returned if its log has not changed.
+  func readVersion(of table: Int, known: DatabaseTableVersion? = nil) throws -> DatabaseTableVersion {
     // Another process may be adding a record to the log, or replacing the log by a manifest.
     for _ in 0..<(isReadOnly ? 20 : 0) {
       var version: DatabaseTableVersion = try DatabaseTableVersion(beforeLogOf: table, current, in: path, on: disk)
-      do { try version.applyLog(of: table, in: path, on: disk) } catch  where ErrorCause.of(error) == .corruption {
+      guard let log = logPath(of: table, in: version) else { return version }
+      do {
+        version.logEnd = try onDisk { try TableLog.end(of: log, on: disk) }
+        if let known, known.logBase == version.logBase, known.logEnd == version.logEnd { return known }
+        try version.applyLog(of: table, in: path, on: disk)
+      } catch let error as KernelError where error.kind == .io {
         disk.waitForOthers(milliseconds: 5)
         continue
       }

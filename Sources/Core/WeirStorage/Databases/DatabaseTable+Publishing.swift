@@ -9,8 +9,6 @@ extension DatabaseTable {
     var followsSmallWrite: Bool = false
     /// Nil if the next version needs a manifest.
     var log: TableLog?
-    /// The files that only the manifest still names. A rescue needs them if the log is damaged.
-    var superseded: [DatabaseFile] = []
   }
 
   /// The step from one version to the next.
@@ -31,21 +29,25 @@ extension DatabaseTable {
   func publish(fitsLog: Bool = false, _ change: (inout DatabaseTableVersion) throws -> Void) throws {
     try publishing.withLock {
       guard fitsLog, let log = try openLog() else { return try writeManifest(of: try prepare(change)) }
-      let step: Step = try step(change)
+      var step: Step = try step(change)
       do { try log.append(step) } catch {
-        guard log.isBroken else { throw error }
+        // After a failed sync, a reader in another process may have seen the record.
+        guard log.isBroken || ErrorCause.of(error) != .diskFull else { throw error }
         logging.withLock { $0.log = nil }
         throw takeBack(step) ? error : KernelError.unknownOutcome(of: error)
       }
       for file in step.added { file.keep() }
       for file in step.removed where file.stored.held != nil { file.drop() }
-      logging.withLock { $0.superseded += step.removed.filter { $0.stored.held == nil } }
+      step.next.superseded += step.removed.filter { $0.stored.held == nil }
       adopt(step)
     }
   }
 
-  /// Ends the log, if this process has written to one.
-  func closeLog() throws { if logging.withLock({ $0.log != nil }) { try publish { _ in } } }
+  /// Ends the log that this process has written to, unless a script has removed its directory.
+  func closeLog() throws {
+    guard let log = logging.withLock({ $0.log }), try onDisk({ try database.disk.exists(log.path) }) else { return }
+    try publish { _ in }
+  }
 
   /// Returns a log with room, after a new manifest if there is none.
   private func openLog() throws -> TableLog? {
@@ -104,7 +106,7 @@ extension DatabaseTable {
   /// - Precondition: a later manifest is durable.
   func removeLog(of earlier: DatabaseTableVersion) {
     guard let path = database.logPath(of: number, in: earlier) else { return }
-    for file in logging.withLock({ exchange(&$0.superseded, with: []) }) { file.drop() }
+    for file in earlier.superseded { file.drop() }
     do { try database.disk.remove(path) } catch {
       // The file counts for nothing. The sweep of the next process removes it.
     }
@@ -113,6 +115,7 @@ extension DatabaseTable {
   /// After a step that may or may not be on the disk: the version before it gets a new manifest. Where that fails too,
   /// the table goes on with the version that is there.
   /// - Returns: whether the change is certainly undone, also after a power failure.
+  @_optimize(size)
   private func takeBack(_ step: Step) -> Bool {
     defer { views.withLock { $0 = nil } }
     do {

@@ -70,7 +70,7 @@ package final class DatabaseTable: HeapObject, Sendable {
   private func refresh() throws {
     guard database.isReadOnly else { return }
     try database.refresh()
-    let next = try database.readVersion(of: number)
+    let next = try database.readVersion(of: number, known: current)
     version.withLock { if next.number > $0.number { $0 = next } }
   }
 
@@ -89,9 +89,9 @@ package final class DatabaseTable: HeapObject, Sendable {
   /// The files are deleted after their last reader.
   func drop() {
     close()
-    for file in logging.withLock({ exchange(&$0, with: Logging()) }).superseded { file.drop() }
+    logging.withLock { $0.log = nil }
     version.withLock { version in
-      for file in version.files { file.drop() }
+      for file in version.files + exchange(&version.superseded, with: []) { file.drop() }
       version.partitions = PartitionMap()
     }
     views.withLock { $0 = nil }

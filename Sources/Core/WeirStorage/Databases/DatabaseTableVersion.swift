@@ -15,6 +15,10 @@ struct DatabaseTableVersion: Sendable {
   var logBase: Int?
   /// The partitions that may have held files.
   var loggedPaths: Set<String> = []
+  /// The files that only the manifest still names. A rescue needs them if the log is damaged.
+  var superseded: [DatabaseFile] = []
+  /// In a process that only reads: `TableLog.end` before the log was read.
+  var logEnd: [UInt8] = []
 
   /// Follows the partitions in a manifest that has a log.
   private static let logMark: FormatMark = "weirtlg1"

@@ -92,8 +92,10 @@ final class PartitionFile: Sendable {
     try Self.write(held, to: path, on: folder.disk)
   }
 
-  deinit {
-    guard !isKept.load(ordering: .acquiring), mayExist.load(ordering: .acquiring) else { return }
+  deinit { if !isKept.load(ordering: .acquiring) { remove() } }
+
+  func remove() {
+    guard mayExist.exchange(false, ordering: .acquiringAndReleasing) else { return }
     Self.remove(path, on: folder.disk)
     folder.removeIfEmpty()
   }
