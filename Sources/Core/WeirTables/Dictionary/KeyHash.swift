@@ -16,11 +16,10 @@ package enum KeyHash {
       hash ^= hash >> 29
       index &+= 8
     }
-    while index < bytes.count {
-      hash = (hash ^ UInt64(bytes[index])) &* 0x0000_0100_0000_01B3
-      index &+= 1
-    }
-    return mix(hash)
+    let rest: Int = bytes.count &- index
+    hash = (hash &+ UInt64(truncatingIfNeeded: rest)) ^ ByteOrder.shortWord(TextBytes(rebasing: bytes[index...]), rest)
+    // `mix` alone would not move the high bytes into the bits of a slot.
+    return mix(mix(hash))
   }
 
   @inline(__always)
@@ -98,7 +97,7 @@ package enum KeyHash {
   @inline(__always)
   static func equals(_ keys: Vector, _ row: Int, bytes: UnsafeBufferPointer<UInt8>) -> Bool {
     if keys.storage == .string {
-      return ByteOrder.equal(unsafeDowncast(keys, to: StringVector.self).bytes(at: row), bytes)
+      return ByteOrder.equalInLoop(unsafeDowncast(keys, to: StringVector.self).bytes(at: row), bytes)
     }
     var symbol = unsafeDowncast(keys, to: SymbolVector.self).symbol(at: row)
     return symbol.withUTF8 { ByteOrder.equal($0, bytes) }

@@ -61,7 +61,7 @@ enum ByteOrder {
 
   /// An integer that compares as the first `count` bytes do, which are fewer than eight.
   @inline(__always)
-  private static func shortWord(_ text: TextBytes, _ count: Int) -> UInt64 {
+  static func shortWord(_ text: TextBytes, _ count: Int) -> UInt64 {
     guard count > 0 else { return 0 }
     guard count >= 4 else { return UInt64(text[0]) << 16 | UInt64(text[count &>> 1]) << 8 | UInt64(text[count &- 1]) }
     let start = UnsafeRawPointer(text.baseAddress.unsafelyUnwrapped)
