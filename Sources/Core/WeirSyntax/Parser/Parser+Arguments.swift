@@ -35,6 +35,7 @@ extension Parser {
   }
 
   /// grammar: distinctOperand
+  @_optimize(size)
   private mutating func parseDistinctOperand() throws(SyntaxError) -> Expression {
     let word = advance()
     var name = Name(text(word))

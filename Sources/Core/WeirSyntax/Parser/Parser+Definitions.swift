@@ -85,6 +85,7 @@ extension Parser {
 
   /// `a, b -> r`, or without the arrow where one function is enough: `cumsum`. A bare name in front of the arrow looks
   /// like a lambda, and is taken apart again.
+  @_optimize(size)
   private mutating func parseMapReducePart() throws(SyntaxError) -> ([Expression], Expression?) {
     var functions: [Expression] = []
     repeat {

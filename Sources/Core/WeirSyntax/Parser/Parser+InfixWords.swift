@@ -2,6 +2,7 @@ extension Parser {
   /// `x f y`, `x f:E y`. Behind `at` stands a whole condition: `x at x > 3`.
   ///
   /// grammar: infixCall
+  @_optimize(size)
   mutating func parseInfixWord(
     after left: Expression, _ level: OperatorLevel = .multiplicative
   ) throws(SyntaxError) -> Expression {
@@ -27,6 +28,7 @@ extension Parser {
   /// `2 {x, y -> x + y} 3`
   ///
   /// grammar: infixLambda
+  @_optimize(size)
   mutating func parseInfixLambda(after left: Expression) throws(SyntaxError) -> Expression {
     var function = try parseLambdaBraces()
     if isTemplate(0) { function = parseTemplate(of: function) }
@@ -37,6 +39,7 @@ extension Parser {
   /// `0 +:P x`
   ///
   /// grammar: infixTemplate
+  @_optimize(size)
   mutating func parseInfixOperatorTemplate(after left: Expression) throws(SyntaxError) -> Expression {
     let function = parseOperatorFunction()
     return try finishInfix(left, parseTemplate(of: function))
@@ -89,6 +92,7 @@ extension Parser {
   }
 
   /// An end of a `between`: `1:5`, or as in standard SQL a sum.
+  @_optimize(size)
   private mutating func parseBetweenEnd() throws(SyntaxError) -> Expression {
     if mode.isQuery { return try parseNested(levelAbove(.predicate)) }
     let tight = try parseNested(levelAbove(.multiplicative))

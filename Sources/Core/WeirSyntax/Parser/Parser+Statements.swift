@@ -163,6 +163,7 @@ extension Parser {
   }
 
   /// `x, y = e`
+  @_optimize(size)
   private mutating func parseMultipleAssignment(_ first: Expression) throws(SyntaxError) -> Statement.Kind {
     let comma = index
     var targets = [first]

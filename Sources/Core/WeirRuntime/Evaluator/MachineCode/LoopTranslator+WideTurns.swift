@@ -48,6 +48,7 @@ extension LoopTranslator {
   }
 
   /// Checks all that is the same in all turns, and sets `rcx` and `r11`.
+  @_optimize(size)
   private func emitConditions(of turn: WideTurn, _ head: Node, failure: Int) {
     func require(_ condition: Condition) { code.emitJump(to: failure, if: condition.inverted) }
     code.emit(.compareWithByte, field(\.remaining, of: head), WideTurn.width)

@@ -62,6 +62,7 @@ struct StreamReferee {
     let reason: String
   }
 
+  @_optimize(size)
   func differences() throws -> Table {
     let target = stream.target
     let parts = try outputs.flatMap { output in

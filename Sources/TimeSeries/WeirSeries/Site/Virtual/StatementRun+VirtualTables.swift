@@ -28,6 +28,7 @@ extension StatementRun {
   }
 
   /// The super table, tags and options of a new virtual child table.
+  @_optimize(size)
   func virtualChild(
     _ create: CreateSubtable, in database: SeriesDatabase
   ) throws -> (family: SuperTable, tags: [Scalar], options: TableOptions) {
