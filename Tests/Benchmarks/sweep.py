@@ -60,8 +60,8 @@ def candidates(topic: str, name: str, parameters: list[str]) -> Iterator[Call]:
             yield Call(topic, name, f"{name}({', '.join(['{0}', *rest])})", columns)
 
 
-def catalogue() -> Iterator[Call]:
-    for topic in SWEPT.split():
+def catalogue(topics: str = SWEPT) -> Iterator[Call]:
+    for topic in topics.split():
         for name, parameters in re.findall(r"(?m)^== (\w+)\((.+)\)$", (TOPICS / f"{topic}.txt").read_text()):
             if not SKIPPED.fullmatch(name):
                 yield from candidates(topic, name, parameters.split(", "))

@@ -147,7 +147,7 @@ package enum Association {
       keys = try FixedVector(.long, count: vector.count)
       let (source, target) = (vector.pointer(Int64.self), keys.pointer(Int64.self))
       for row in 0..<vector.count { target[row] = source[row].byteSwapped }
-    } else if vector.storage.isNested || ![.bool, .short, .int, .long, .symbol, .string].contains(vector.type) {
+    } else if vector.storage.isNested || [.float, .void, .complex, .point].contains(vector.type) {
       keys = try StringVector.written(count: vector.count) { row, text in
         if !vector.isNull(at: row) { text += (vector.text(at: row) + ".").utf8 }
       }

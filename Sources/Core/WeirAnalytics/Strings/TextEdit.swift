@@ -159,7 +159,8 @@ package enum TextSearch {
   /// Joins the strings of a vector with `separator`.
   package static func joined(_ texts: Vector, by separator: String) throws -> String {
     try BufferPool.checkRoom(rows: texts.count, columns: separator.utf8.count, bytesEach: 2)
-    guard let strings = texts as? StringVector else {
+    let isPlain: Bool = !texts.storage.isNested && texts.type != .void
+    guard let strings = try texts as? StringVector ?? (isPlain ? texts.cast(to: .string) as? StringVector : nil) else {
       return try (0..<texts.count).mapRows { texts.text(at: $0) }.joined(separator: separator)
     }
     let between = Array(separator.utf8)

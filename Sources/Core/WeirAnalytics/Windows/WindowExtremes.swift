@@ -183,15 +183,6 @@ private struct StoredDecimals: ColumnRows {
 enum ValueRanks {
   /// One LONG per element, null for null.
   static func of(_ values: Vector) throws -> FixedVector {
-    guard values.type.isLiteral else {
-      let ranks = try RankKernel.denseRank(values, ascending: true, ignoreNull: true, asPercent: false)
-      return try ranks.longs()
-    }
-    let texts = (0..<values.count).map { ByteKey(values.text(at: $0)) }
-    let ranks = Dictionary(uniqueKeysWithValues: Set(texts).sorted().enumerated().map { ($1, Int64($0)) })
-    let result = try FixedVector(.long, count: values.count)
-    let output = result.pointer(Int64.self)
-    for (row, key) in texts.enumerated() { output[row] = key.text.isEmpty ? .null : ranks[key] ?? .null }
-    return result
+    try RankKernel.denseRank(values, ascending: true, ignoreNull: true, asPercent: false).longs()
   }
 }

@@ -4,7 +4,7 @@ import WeirTables
 package enum WindowIndices {
   /// The last `length` row numbers; with `isFixed` padded with nulls to this length.
   package static func rows(count: Int, length: Int, isFixed: Bool) throws -> ArrayVector {
-    try lists(count: count, capacity: length, isFixed: isFixed) { row in Array(max(0, row - length + 1)...row) }
+    try lists(count: count, capacity: length, isFixed: isFixed) { row in max(0, row - length + 1)...row }
   }
 
   /// The rows of the `top` smallest (or largest) values of each window, sorted by value; nulls are left out. Of equal
@@ -28,7 +28,7 @@ package enum WindowIndices {
   }
 
   private static func lists(
-    count: Int, capacity: Int, isFixed: Bool, _ rows: (Int) throws -> [Int]
+    count: Int, capacity: Int, isFixed: Bool, _ rows: (Int) throws -> some Collection<Int>
   ) throws -> ArrayVector {
     let values = try FixedVector(.int, count: 0, capacity: isFixed ? count * min(capacity, max(count, 1)) : 0)
     var offsets = [0]

@@ -23,20 +23,27 @@ enum StandardJSON {
   private static func list(_ vector: Vector) throws -> String {
     let isPlain =
       vector.type.category == .integral || vector.type.category == .floating || vector.type.category == .logical
-    return "[" + (try members(vector)).joined(separator: isPlain && vector.type != .char ? ", " : ",") + "]"
+    return "[" + (try TextSearch.joined(members(vector), by: isPlain && vector.type != .char ? ", " : ",")) + "]"
   }
 
-  private static func members(_ vector: Vector) throws -> [String] {
-    try checkedTexts(count: vector.count) { row in
-      guard vector.storage == .any || vector.storage == .array || !vector.isNull(at: row) || vector.type.isLiteral
-      else { return "null" }
-      return try text(vector.cell(at: row))
+  private static func members(_ vector: Vector) throws -> StringVector {
+    try ValueWalk.check()
+    let type: ElementType = vector.type
+    let isText: Bool = !vector.storage.isNested && (type.isLiteral || type.isTemporal)
+    let texts: StringVector? = try isText ? vector as? StringVector ?? vector.cast(to: .string) as? StringVector : nil
+    return try StringVector.written(count: vector.count) { row, bytes in
+      guard vector.storage.isNested || !vector.isNull(at: row) || type.isLiteral else { return bytes += "null".utf8 }
+      guard let texts else { return bytes += try text(vector.cell(at: row)).utf8 }
+      let start: Int = bytes.count
+      JSONWriter.write(to: &bytes) { $0.string(texts.bytes(at: row)) }
+      guard type.isTemporal, let mark = bytes[start...].firstIndex(of: UInt8(ascii: "T")) else { return }
+      bytes[mark] = UInt8(ascii: " ")
     }
   }
 
-  private static func object(_ keys: Vector, _ values: Vector, _ members: [String]) throws -> String {
+  private static func object(_ keys: Vector, _ values: Vector, _ members: StringVector) throws -> String {
     let pairs = try checkedTexts(count: keys.count) {
-      JSONDisplay.string(JSONMoment.text(keys.cell(at: $0))) + ": " + members[$0]
+      JSONDisplay.string(JSONMoment.text(keys.cell(at: $0))) + ": " + members.text(at: $0)
     }
     return "{" + pairs.joined(separator: ",") + "}"
   }
@@ -44,10 +51,16 @@ enum StandardJSON {
   private static func records(_ table: TableSnapshot) throws -> String {
     let names = table.names.map { JSONDisplay.string($0) + ": " }
     let columns = try table.columns.map(members)
-    let rows = try checkedTexts(count: table.rowCount) { row in
-      "{" + zip(names, columns).map { $0 + $1[row] }.joined(separator: ",") + "}"
+    let rows = try StringVector.written(count: table.rowCount) { row, bytes in
+      bytes.append(UInt8(ascii: "{"))
+      for index in columns.indices {
+        if index > 0 { bytes.append(UInt8(ascii: ",")) }
+        bytes += names[index].utf8
+        bytes += columns[index].bytes(at: row)
+      }
+      bytes.append(UInt8(ascii: "}"))
     }
-    return "[" + rows.joined(separator: ",") + "]"
+    return "[" + (try TextSearch.joined(rows, by: ",")) + "]"
   }
 
   private static func scalar(_ value: borrowing Cell) throws -> String {

@@ -6,6 +6,14 @@ package struct JSONWriter {
 
   package init() {}
 
+  /// Lets a writer append to some bytes.
+  package static func write(to bytes: inout [UInt8], _ body: (inout JSONWriter) -> Void) {
+    var writer = JSONWriter()
+    swap(&writer.bytes, &bytes)
+    body(&writer)
+    swap(&writer.bytes, &bytes)
+  }
+
   package var text: String { String(decoding: bytes, as: UTF8.self) }
 
   package mutating func raw(_ text: String) { bytes.append(contentsOf: text.utf8) }

@@ -48,12 +48,11 @@ struct GroupedValues {
     let groups = grouping.groupCount
     let pieces = max(1, min(64, groups))
     Reduction.perform(pieces, grouping.rowCount, grouping.threads) { piece in
+      var own: [Double] = []
       for group in (piece * groups / pieces)..<((piece + 1) * groups / pieces) {
-        target[group] =
-          StopFlag.isRaised
-          ? .null
-          : value(
-            Array(UnsafeBufferPointer(start: source + offsets[group], count: offsets[group + 1] - offsets[group])))
+        own.removeAll(keepingCapacity: true)
+        own += UnsafeBufferPointer(start: source + offsets[group], count: offsets[group + 1] - offsets[group])
+        target[group] = StopFlag.isRaised ? .null : value(own)
       }
     }
     return withExtendedLifetime(values) { result }

@@ -135,6 +135,14 @@ extension Vector {
         isNull(at: row) ? 0 : WideText.writeDigits(values[row], isUUID: own == .uuid, to: bytes)
       }
     }
+    if own.isDecimal {
+      let (wide, scale) = (try cast(to: .decimal128, scale: scale), scale)
+      defer { withExtendedLifetime(wide) {} }
+      return try StringVector.written(type, count: count, bytesMax: NumberText.decimalBytesMax) { row, bytes in
+        let unscaled: Int128 = wide.raw.loadUnaligned(fromByteOffset: 16 * row, as: Int128.self)
+        return isNull(at: row) ? 0 : NumberText.write(unscaled, scale: scale, to: bytes)
+      }
+    }
     guard own.isTemporal || own.category == .integral && own != .char else {
       return try StringVector.written(type, count: count) { $1 += text(at: $0).utf8 }
     }

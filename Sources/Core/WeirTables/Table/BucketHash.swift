@@ -18,6 +18,9 @@ package enum BucketHash: Sendable {
         let number = values.cell(at: row).rawDouble
         return withUnsafeBytes(of: number == 0 ? 0 : number) { bucket(of: $0, among: count) }
       case .wide: return withUnsafeBytes(of: values.pointer(Wide.self)[row]) { bucket(of: $0, among: count) }
+      case .string:
+        return bucket(
+          of: UnsafeRawBufferPointer(unsafeDowncast(values, to: StringVector.self).bytes(at: row)), among: count)
       default: return bucket(of: values.text(at: row), among: count)
       }
     }

@@ -135,11 +135,27 @@ package enum NumberText {
 
   /// A decimal from its unscaled integer, with all digits of its scale.
   package static func decimal(_ unscaled: Int128, scale: Int) -> String {
-    let digits = String(unscaled.magnitude)
-    let sign = unscaled < 0 ? "-" : ""
-    guard scale > 0 else { return sign + digits }
-    let padded = String(repeating: "0", count: max(0, scale + 1 - digits.utf8.count)) + digits
-    let point = padded.index(padded.endIndex, offsetBy: -scale)
-    return sign + padded[..<point] + "." + padded[point...]
+    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: decimalBytesMax + max(0, scale)) { bytes in
+      String(decoding: bytes[..<write(unscaled, scale: scale, to: bytes)], as: UTF8.self)
+    }
+  }
+
+  /// A sign, 39 digits and a point.
+  static var decimalBytesMax: Int { 41 }
+
+  /// - Returns: the number of bytes.
+  static func write(_ unscaled: Int128, scale: Int, to bytes: UnsafeMutableBufferPointer<UInt8>) -> Int {
+    var (rest, count) = (unscaled.magnitude, 0)
+    var digits = 0
+    repeat {
+      if digits == scale, scale > 0 { (bytes[count], count) = (UInt8(ascii: "."), count + 1) }
+      // A division of 128 bits is a call.
+      let next = UInt64(exactly: rest).map { UInt128($0 / 10) } ?? rest / 10
+      bytes[count] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest &- next &* 10)
+      (rest, count, digits) = (next, count + 1, digits + 1)
+    } while rest > 0 || digits <= scale
+    if unscaled < 0 { (bytes[count], count) = (UInt8(ascii: "-"), count + 1) }
+    for index in 0..<count / 2 { bytes.swapAt(index, count - 1 - index) }
+    return count
   }
 }

@@ -89,14 +89,15 @@ package struct TopNWindow {
 
 /// The aggregate of the rows taken.
 package struct TopNAggregate: Sendable {
-  /// One value of the rows of one or two columns.
-  fileprivate let value: @Sendable (_ rows: ArraySlice<Int>, _ columns: [UnsafeMutablePointer<Double>]) -> Double
+  /// One value of the rows of one or two columns. All calls share one array for scratch.
+  fileprivate let value:
+    @Sendable (_ rows: ArraySlice<Int>, _ columns: [UnsafeMutablePointer<Double>], _ scratch: inout [Double]) -> Double
 
   private static func ofDoubles<State: AggregateState>(
     _ state: State.Type, _ finish: @escaping @Sendable (State) -> Double
   ) -> TopNAggregate
   where State.Value == Double {
-    TopNAggregate { rows, columns in
+    TopNAggregate { rows, columns, _ in
       var state = State()
       for row in rows where !columns[0][row].isNull { state.add(columns[0][row]) }
       return finish(state)
@@ -107,7 +108,7 @@ package struct TopNAggregate: Sendable {
     _ state: State.Type, _ finish: @escaping @Sendable (State) -> Double
   ) -> TopNAggregate
   where State.Value == (x: Double, y: Double) {
-    TopNAggregate { rows, columns in
+    TopNAggregate { rows, columns, _ in
       var state = State()
       for row in rows where !columns[0][row].isNull && !columns[1][row].isNull {
         state.add((columns[0][row], columns[1][row]))
@@ -116,8 +117,12 @@ package struct TopNAggregate: Sendable {
     }
   }
 
-  private static func ofPresent(_ value: @escaping @Sendable ([Double]) -> Double) -> TopNAggregate {
-    TopNAggregate { rows, columns in value(rows.map { columns[0][$0] }.filter { !$0.isNull }) }
+  private static func ofPresent(_ value: @escaping @Sendable (inout [Double]) -> Double) -> TopNAggregate {
+    TopNAggregate { rows, columns, present in
+      present.removeAll(keepingCapacity: true)
+      for row in rows where !columns[0][row].isNull { present.append(columns[0][row]) }
+      return value(&present)
+    }
   }
 
   package static let sum = ofDoubles(DoubleSum.self) { $0.count == 0 ? .null : $0.sum }
@@ -140,10 +145,7 @@ package struct TopNAggregate: Sendable {
     ofPresent { $0.count < 3 ? .null : HigherMoments($0).kurtosis(isBiased: isBiased) }
   }
   package static func quantile(_ fraction: Double, _ interpolation: Interpolation) -> TopNAggregate {
-    ofPresent {
-      var values = $0
-      return Quantiles.quantile(&values, fraction, interpolation)
-    }
+    ofPresent { Quantiles.quantile(&$0, fraction, interpolation) }
   }
 }
 
@@ -194,9 +196,10 @@ package struct TopNKernel: Sendable {
     var window = try window(sorting)
     let result = try FixedVector(.double, count: sorting.count)
     let target = result.pointer(Double.self)
+    var scratch: [Double] = []
     for row in 0..<sorting.count {
       let taken = try window.advance(to: row, from: starts(row))
-      target[row] = row >= first ? aggregate.value(taken, pointers) : .null
+      target[row] = row >= first ? aggregate.value(taken, pointers, &scratch) : .null
     }
     return try withExtendedLifetime(doubles) {
       isSum && columns[0].type.isIntegerLike ? try result.cast(to: .long) : result
