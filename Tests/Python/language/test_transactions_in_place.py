@@ -1,4 +1,4 @@
-"""Transactions write to spare copies of the columns of large tables. A table that gets plain statements is the model."""
+"""Transactions write to spare copies of the columns of large tables. The model gets plain statements."""
 
 import random
 
@@ -39,7 +39,9 @@ def test_transactions_equal_plain_statements_and_leave_earlier_results_alone(kin
     for number in range(0, 240, 4):
         body = "; ".join(statement(chance, kind, number + part) for part in range(chance.randint(1, 3)))
         way = chance.choice(["commit"] * 6 + ["rollback", "plain"])
-        form = {"commit": "transaction {{ {} }}", "plain": "{}"}.get(way, 'try {{ transaction {{ {}; throw "no" }} }} catch (e) {{}}')
+        form = {"commit": "transaction {{ {} }}", "plain": "{}"}.get(
+            way, 'try {{ transaction {{ {}; throw "no" }} }} catch (e) {{}}'
+        )
         script += form.format(body.replace("#", "t")) + "\n" + body.replace("#", "model") * (way != "rollback") + "\n"
         if chance.random() < 0.15:
             script += "assert same(held, heldModel); held = select * from t; heldModel = select * from model\n"
