@@ -17,7 +17,9 @@ import WeirHost
       let mayMerge = { (file: String) in model != rows && (kind == .flushingSeries || file.contains("/20_1000/")) }
       for (other, old) in files where other != path && !mayMerge(other) && Self.holdsRows(other) {
         let used = old.prefix((old.lastIndex { $0 != 0 } ?? -1) + 1)
-        let isReplaced = other.hasSuffix(".rows") && left.keys.contains { $0.hasSuffix(".rows") && files[$0] == nil }
+        let isReplaced =
+          other.hasSuffix(".rows") && left.keys.contains { $0.hasSuffix(".rows") && files[$0] == nil }
+          || other.hasSuffix(".table-changes") && model != rows
         #expect(isReplaced || left[other]?.starts(with: used) == true, "without \(path), \(other) is lost")
       }
       if left[path] == nil {

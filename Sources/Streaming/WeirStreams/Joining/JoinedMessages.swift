@@ -5,8 +5,8 @@ import WeirTables
 
 /// Messages that go through engines together, with the results and the errors that they would have one by one.
 ///
-/// Each has a *cause*: the message of a subscription from which it comes. A receiver that cannot take them together gets
-/// each by `attempt`.
+/// Each has a *cause*: the message of a subscription from which it comes. A receiver that cannot take them together
+/// gets each by `attempt`.
 final class JoinedMessages {
   struct Message {
     /// The side of a join; 0 for any other receiver.

@@ -138,7 +138,7 @@ struct TypedInstruction {
 struct TypedRegister {
   enum Kind {
     case variable, constant
-    /// A temporary that one instruction writes. It borrows a reference, which is valid until the step changes something.
+    /// A temporary that one instruction writes. A reference in it is borrowed until the step changes something.
     case value
     /// A temporary that several branches write.
     case merged
