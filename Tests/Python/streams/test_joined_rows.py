@@ -198,7 +198,7 @@ for (kind in sort(stats.keys())) {
 """
 
 
-def rows(chance, has_sides):
+def rows(chance, has_sides, are_single=False):
     """Some rows are late, and some of the later ones have a quantity whose double overflows."""
     times, now = [], 0
     for _ in range(ROWS):
@@ -211,7 +211,7 @@ def rows(chance, has_sides):
     ends = sorted({ROWS, 1, 2, 40, *(chance.randrange(1, ROWS) for _ in range(chance.randrange(1, 8)))})
     table = f"make(table(timestamp({times}) as time, {keys} as sym, {prices} as price, long({quantities}) as qty))"
     # Half of the feeds also have messages of several rows.
-    share = chance.choice([1, 0.4])
+    share = 1 if are_single else chance.choice([1, 0.4])
     breaks = [int(chance.random() < share) for _ in times]
     return f"\nfeed(door, (a, b), {table}, {sides}, {ends}, {breaks})\n"
 
@@ -227,7 +227,7 @@ def run(folder, script, *settings):
     return (done.stdout.splitlines(), failures), stored
 
 
-def compare(folder, chance, name, output):
+def compare(folder, chance, name, output, are_single=False):
     """Returns the bytes of a stored output with joined rows, and with single ones."""
     words, pipeline = (JOINED | OTHERS)[name]
     names, types = zip(*(word.split(":") for word in words.split()), strict=True)
@@ -237,7 +237,7 @@ def compare(folder, chance, name, output):
         + "share table(1:0, [`n], [INT]) as sizes\ngo\n"
         + OUTPUTS[output].format(columns=f"{list(names)}, [{', '.join(types)}]")
         + pipeline
-        + rows(chance, "tableName=`b" in pipeline)
+        + rows(chance, "tableName=`b" in pipeline, are_single)
         + REPORT
     )
     folder.mkdir()
@@ -252,7 +252,8 @@ def compare(folder, chance, name, output):
 def test_joined_rows_equal_single_calls(tmp_path, name):
     for number in range(ROUNDS):
         chance = random.Random(f"{SEED} {name} {number}")
-        joined, single = compare(tmp_path / f"stored{number}", chance, name, "stored")
+        # A subscriber after a filter could not tell apart the results of messages with several rows.
+        joined, single = compare(tmp_path / f"stored{number}", chance, name, "stored", "through a table" in name)
         # A stored table has a record for each append.
         assert joined < single or name in OTHERS, "no rows were joined"
         output = chance.choice([kind for kind in OUTPUTS if kind != "stored"])

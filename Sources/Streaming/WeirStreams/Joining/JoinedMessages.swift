@@ -84,12 +84,15 @@ final class MessageCuts {
 
   /// Nil if each row is a message.
   private let messages: [JoinedMessages.Message]?
-  /// The most rows of the append; nil if that is not known, and neither are its messages.
+  /// The most rows of the append; nil if that is not known.
   private let rowCount: Int?
+  /// Whether the rows of the append can be cut into its messages.
+  private let isKnown: Bool
   private let table: Table
 
-  init(_ messages: [JoinedMessages.Message]?, rowCount: Int?, to table: Table) {
+  init(_ messages: [JoinedMessages.Message]?, rowCount: Int?, isKnown: Bool = true, to table: Table) {
     self.messages = messages
+    self.isKnown = isKnown && rowCount != nil
     self.rowCount = rowCount
     self.table = table
   }
@@ -117,7 +120,7 @@ final class MessageCuts {
   func attempt(_ append: () throws -> Void) throws -> Bool {
     // Two subscriptions would get their messages in turns.
     guard table.ignoresBatches(adding: rowCount ?? Table.rowsMax),
-      Self.subscriptionCount(of: table) <= (rowCount == nil ? 0 : 1)
+      Self.subscriptionCount(of: table) <= (isKnown ? 1 : 0)
     else { return false }
     // The note about a lossy conversion counts the values of one append.
     let receiver: LossReceiver = LossReceiver { throw KernelError.value($0.text) }

@@ -135,8 +135,9 @@ final class HandlerRunner: @unchecked Sendable {
       let rows: WaitingRows = try step.parts[0].wholeRows()
       // The results of a query tell their messages only if each had one row.
       let areSingle: Bool = step.parts[0].rows.allSatisfy { $0.isOfSingleRows }
-      let hasCuts: Bool = !route.multipliesRows && (areSingle || route.keepsRows)
-      let cuts = MessageCuts(areSingle ? nil : step.order, rowCount: hasCuts ? rows.rowCount : nil, to: table)
+      let cuts = MessageCuts(
+        areSingle ? nil : step.order, rowCount: route.multipliesRows ? nil : rows.rowCount,
+        isKnown: areSingle || route.keepsRows, to: table)
       step.isLeftToSingleCalls = try !cuts.attempt { try call(rows) }
     }
     try RowLineage.ofTask.withValue(lineage) {
