@@ -73,7 +73,8 @@ final class TableLog: @unchecked Sendable {
     }
     // A new partition needs its directories.
     for (old, new) in step.changed where old == nil { heldBytes += ((new?.labels.count ?? 0) + 1) * Self.blockBytes }
-    home.reserve.cover(heldBytes: heldBytes)
+    // The smallest reserve has room for some files beside its manifests.
+    home.reserve.cover(heldBytes: heldBytes - 16 * Self.blockBytes)
   }
 
   /// Bytes that differ after each record: the size of a log, and its last sector.
