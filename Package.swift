@@ -273,7 +273,7 @@ var targets: [Target] = [
   module(
     "WeirCommandIO", in: "Command", standard, imports: ["WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables"]),
   module(
-    "WeirCommand", in: "Command", cold,
+    "WeirCommand", in: "Command", compact,
     imports: [
       "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
       "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual", "WeirFlink",
