@@ -18,7 +18,9 @@ def copy(rows) {
   objByName(`copies).append!(rows)
   loadTable("dfs://d", `rows).append!(rows)
 }
-def count(rows) { objByName(`sizes).append!(table(long(size(objByName(`sizes)) + til(size(rows))) as v)) }
+def count(rows) {
+  objByName(`sizes).append!(table(long((exec count(*) from objByName(`sizes)) + til(size(rows))) as v))
+}
 def follow(name, action, handler) { subscribeTable(, name, action, -2, handler, true, persistOffset=true) }
 follow(`ticks, `copy, copy); follow(`ticks, `direct, objByName(`copies))
 follow(`copies, `chain, objByName(`chained))

@@ -39,7 +39,7 @@ def set_retention(state: State) -> bool:
     index = next((index for index, level in enumerate(levels) if level.role == "day"), 0)
     level, is_enabled = levels[index], "enableRetention" in state.process.settings
     is_valid = path.startswith("dfs://") and level.role == "day" and level.kind != "SEQ" and not level.by_month
-    verdict = Refusal("the database is not partitioned by days") if is_enabled and not is_valid else None
+    verdict = Refusal("the database is not partitioned by days") if not is_valid else None
     state.judge(state.attempt(_setting(path, cutoff, index), [path])[0].error, verdict)
     if not is_valid:
         return True

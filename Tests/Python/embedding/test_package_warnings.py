@@ -24,6 +24,7 @@ odbc::execute(c, "insert into u values (1234567890123456789, '2024-11-03 06:30:0
 METERS = """create stable d.s (ts timestamp, v int) tags (g int);
 insert into d.a using d.s tags (1) values (1000, 1) d.b using d.s tags (2) values (2000, 2);
 """
+MORNING = "insert into d.m values ('2024-03-15 09:30:00', 2);\n"
 # The name of the note, the statement, and its values.
 EXAMPLES = [
     ("lost-value", "select int(?) as n", ["error"]),
@@ -46,7 +47,7 @@ EXAMPLES = [
     ("replaced-rows", "insert into d.m values (?, ?) (?, ?)", [7, 1, 7, 2]),
     ("null-comparison", "delete from t where price < ?", [0]),
     ("midnight-match", "select * from t where ts = ?", [dt.date(2024, 3, 15)]),
-    ("midnight-match", "select * from d.m where ts = ?", [dt.date(2024, 3, 15)]),
+    ("midnight-match", MORNING + "select * from d.m where ts = ?", [dt.date(2024, 3, 15)]),
     ("metric-order", ENGINE.format("max(qty), min(qty)"), [1000]),
     ("late-rows", "e = " + ENGINE.format("min(qty), max(qty)") + "; append!(e, t[2 0])", [1000]),
     ("file-format", 'saveTextFile("a,b\\n1\\n2,3", "a.csv"); loadText(?)', ["a.csv"]),

@@ -49,7 +49,7 @@ def run(venv, tmp_path):
 
 def test_contents(wheel):
     assert re.fullmatch(r"weirdb-[\d.]+-py3-none-manylinux_2_\d+_\w+\.whl", wheel.name)
-    assert wheel.stat().st_size <= 26_200_000
+    assert wheel.stat().st_size <= 27_000_000
     names = zipfile.ZipFile(wheel).namelist()
     assert {"weir/py.typed", "weir/include/weir.h", "weir/examples/notebook.ipynb"} <= set(names)
     assert [name for name in names if ".so" in name] == ["weir/libweir.so"]

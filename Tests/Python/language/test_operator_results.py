@@ -3,8 +3,9 @@
 The script writes each result with `writeObject`, which keeps its type and its bytes. All NaNs count as one value,
 because the processor chooses their sign. `WEIR_TEST_SEED` draws other operands.
 
-Two rules of the language depend on the form: a scalar BOOL that decides `&&` or `||` alone keeps the right operand from
-being evaluated, and one product of decimals that needs a wider type widens its whole vector.
+Four rules of the language depend on the form. A scalar BOOL that decides `&&` or `||` alone keeps the right operand
+from being evaluated. One product of decimals that needs a wider type widens its whole vector. In a query, only the
+functions wrap an integer that overflows. Only some forms refuse to compare a date with an implausible number.
 """
 
 import itertools
@@ -68,6 +69,7 @@ TYPES: dict[str, tuple[str, list[str], Callable[[random.Random], str]]] = {
     "STRING": ("string({})", ['""', '"a"', '"B"', '"true"', '"a string that is on the heap"'], integer(8)),
 }
 NUMBERS: list[str] = list(TYPES)[:7]
+DATES: list[str] = ["DATE", "MONTH", "DATEHOUR", "DATETIME", "TIMESTAMP", "NANOTIMESTAMP"]
 
 # Each operator with its function, if it has one, and whether it has a form such as `x += y`.
 OPERATORS: dict[str, tuple[str, bool]] = {
@@ -187,8 +189,9 @@ def script_of(operator: str, groups: list[list[tuple[str, str]]]) -> str:
                 '} catch (ex) { out.writeObject("error"); done += 1 } } while (done < size(xs)) }',
                 f"way{number}_{index}(out, xs, ys)",
             ]
-        for whole in WHOLE.values():
-            value: str = whole.format(operator=operator)
+        for way, whole in WHOLE.items():
+            wraps: bool = way == "a query" and operator in ("x + y", "x - y", "x * y")
+            value: str = whole.format(operator=OPERATORS[operator][0] if wraps else operator)
             lines.append(f'try {{ rs = {value} }} catch (ex) {{ rs = take("error", size(xs)) }}')
             lines.append("for (i in 0:size(xs)) out.writeObject(rs[i])")
     return "\n".join([*lines, "out.close()"])
@@ -242,6 +245,8 @@ def differences(operator: str, types: list[tuple[str, str]], mode: str, folder: 
 @pytest.mark.parametrize("operator", OPERATORS)
 def test_all_types(operator: str, mode: str, tmp_path: Path) -> None:
     types: list[tuple[str, str]] = list(itertools.product(TYPES, TYPES if "y" in operator else ["BOOL"]))
+    if operator in COMPARISONS:
+        types = [pair for pair in types if set(pair).isdisjoint(NUMBERS) or set(pair).isdisjoint(DATES)]
     assert differences(operator, types, mode, tmp_path) == []
 
 

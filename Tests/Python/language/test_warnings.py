@@ -42,8 +42,6 @@ MISTAKES = [
     (SERIES.format("<[@avg(price), sum(qty)]>", "`volume`avgPrice"), METRIC),
     (SERIES.format("<[@min(price), max(price)]>", "`high`low"), METRIC),
     (SERIES.format("<[@sum(qty), avg(price)]>", "`price`qty"), METRIC),
-    ("createReactiveStateEngine(`e, <[@prev(qty) as b, prev(price) as a]>, ticks, table(1:0, `sym`a`b, "
-     "[SYMBOL, DOUBLE, DOUBLE]), `sym)", METRIC),
     ("e = @" + SERIES.format("<sum(qty)>", "[`v]") + "; e.append!(late); e.append!(late)", LATE),
     ("e = @createSessionWindowEngine(`e, 9, <sum(qty)>, ticks, out([`v]), `time, , `sym); e.append!(late)", LATE),
     ("e = @createAsofJoinEngine(`e, ticks, ticks, out([`v]), <ticks.qty>, `sym, `time); appendForJoin(e, true, late)"

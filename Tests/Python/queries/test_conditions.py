@@ -48,6 +48,7 @@ SCRIPT_CLAUSE = re.compile(r"{c}.* from t context by|context by g having|filter"
 LEAST = -1000
 # 2. These statements are refused: the kind of table, a pattern of the statement, and a part of the message.
 REFUSALS = [
+    *((kind, r"^(update|delete) .*\(select ", "is null, so rows with any value pass") for kind in ("memory", "dfs")),
     ("dfs", r"set mark = case.*(->|def\(|each\(|:[ER]|eval\(|\{)", "not allowed without context by"),
     ("series", r"\(g, .*\) (not )?in \(select", "only compared with a list that is written out"),
     ("series", r"^update.*context by", "is updated by `set` and `where`"),

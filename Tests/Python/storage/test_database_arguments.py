@@ -39,7 +39,6 @@ def weir(folder, script, file_bytes=None):
         ('x = loadTextEx(db, `t, `k, "m.csv")', "`partitionColumns` has no effect"),
         ('x = loadTextEx(db, `t, `d, "m.csv", sortColumns=`k)', "`sortColumns` has no effect"),
         ("x = t.replaceColumn!(`v, 1.5 2.5 3.5)", "only the type of `newCol`"),
-        ("setRetentionPolicy(db, 24)", "no partition expires"),
         ('x = backup("rows", <select * from t>, partition=1)', "`partition` has no effect"),
         ('x = backup("rows", <select * from t>, snapshot=true)', "`snapshot` has no effect"),
         ('x = backupDB("s3://bucket", "dfs://d")', "nothing is sent to S3"),

@@ -195,7 +195,7 @@ def test_a_step_that_needs_all_rows_runs_on_one_worker_up_to_a_limit(tables, que
         "select id from t except select other from u where other > 9",
         "select sym from t intersect select sym from names union all select sym from u",
         "select id from t where id > (select avg(other) from u where u.sym = t.sym)",
-        "select id from t where id in (select other from u where id > 3)",
+        "select id from t where id in (select other from u where t.id > 3)",
         "select * from t where exists (select * from u where other = t.id + 50)",
         "select sum(n) from (select (select count(*) from t b where b.sym = a.sym) as n from t a)",
         "select sum(case when (select max(other) from u) > 9 then 1 else id end) as total from t",
