@@ -51,7 +51,8 @@ struct Breakpoint: Sendable {
     self.condition = try Self.checked(condition)
   }
 
-  var line: Int? { if case .line(let line, _) = target { line } else { nil } }
+  // The optimiser of Swift 6.3 crashes where it inlines this.
+  @inline(never) var line: Int? { if case .line(let line, _) = target { line } else { nil } }
 
   /// - Parameter path: returns the canonical path of the point's file.
   func matches(_ point: ProbePoint, path: () -> String) -> Bool {
