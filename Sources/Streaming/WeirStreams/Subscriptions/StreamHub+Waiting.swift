@@ -66,7 +66,10 @@ extension StreamHub {
       schedule.flusherCount += 1
       // A writer that waits for its rows can as well compute them.
       for worker in workers { worker.quickCount = 0 }
-      retryWrites()
+      // A worker that is woken for nothing would take the next row from its writer.
+      if !lanes.isEmpty || !replays.isEmpty || schedule.contains(where: { $0.isBusy || $0.hasWork(isFlushing: true) }) {
+        retryWrites()
+      }
     }
     defer { monitor.withLock { schedule.flusherCount -= 1 } }
     var noticeTime = isAnnounced ? now + StreamHub.noticeNanoseconds : .max
