@@ -83,7 +83,7 @@ package struct SiteServices: ~Copyable, Sendable {
   /// The service of a type; `make` creates it at the first use.
   package func service<Service: SiteService>(_ make: () throws -> Service) rethrows -> Service {
     try services.withLock { services in
-      if let known = services.lazy.compactMap({ $0 as? Service }).first { return known }
+      if let known: Service = Self.find(in: services) { return known }
       let service = try make()
       services.append(service)
       areMissing.store(false, ordering: .releasing)
@@ -92,7 +92,13 @@ package struct SiteServices: ~Copyable, Sendable {
   }
 
   /// Nil for a service that the site has not needed.
-  package func existing<Service: SiteService>() -> Service? { all.lazy.compactMap { $0 as? Service }.first }
+  package func existing<Service: SiteService>() -> Service? { Self.find(in: all) }
+
+  /// A lazy sequence of a generic type would look up its metadata in each call.
+  private static func find<Service: SiteService>(in services: [any SiteService]) -> Service? {
+    for service in services { if let found = service as? Service { return found } }
+    return nil
+  }
 
   func checkRemoval(of name: String) throws { for service in all { try service.checkRemoval(of: name) } }
   func willReplace(_ name: String) throws { for service in all { try service.willReplace(name) } }
