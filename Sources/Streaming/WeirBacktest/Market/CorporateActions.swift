@@ -61,7 +61,7 @@ final class CorporateActions {
       }
       let isKnown: Bool = running.contains { $0.symbol == action.symbol && $0.exDay == action.exDay }
       // Data vendors repeat a row for each announcement.
-      let terms: String = "\(action.symbol) \(action.exDay) \(action.cash) \(action.shareRatio) \(action.rightsRatio)"
+      let terms: String = "\(action.symbol) \(action.exDay) \(numbers.prefix(4).map { $0[row] })"
       if action.exDay >= firstDay, !isKnown, seen.insert(terms).inserted { actions.append(action) }
     }
     upcoming = actions.sorted { $0.recordDay < $1.recordDay }.reversed()
@@ -88,7 +88,10 @@ final class CorporateActions {
     if let entitled = action.entitled {
       action.entitled = nil
       adjustPrice(of: instrument, for: action)
-      if entitled > 0 { grant(action, for: entitled, of: instrument, exchange) }
+      if entitled > 0 || action.shareRatio < 0 && instrument.long.quantity > 0 {
+        grant(action, for: entitled, of: instrument, exchange)
+      }
+      if action.shareRatio != 0 { exchange.splitExits(of: instrument, by: 1 + action.shareRatio) }
     }
     if exchange.day >= action.payDay {
       exchange.account.collect(action.unpaidCash)
@@ -116,7 +119,9 @@ final class CorporateActions {
     account.accrue(action.unpaidCash, of: instrument)
     // After a reverse split, open sales would offer more shares than there are.
     if action.shareRatio < 0 { for order in instrument.openOrders { exchange.end(order, as: .cancelled) } }
-    account.split(instrument, into: (Double(held) + entitled * action.shareRatio).wholeQuantity)
+    // A reverse split merges every share, whenever it was bought.
+    let affected: Double = action.shareRatio < 0 ? Double(held) : entitled
+    account.split(instrument, into: (Double(held) + affected * action.shareRatio).wholeQuantity)
     if action.rightsRatio > 0 {
       exchange.note(.rightsIssue)
       let quantity: Int64 = min(entitled * action.rightsRatio, account.availableCash / action.rightsPrice).wholeQuantity

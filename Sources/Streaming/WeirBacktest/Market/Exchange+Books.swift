@@ -118,11 +118,16 @@ extension Exchange {
     let ladder: Ladder = columns.side(buying: !order.direction.isBuy)
     let levels: Range<Int> = ladder.levels(of: order.instrument.book.row, atMost: rules.depth)
     var open: Int64 = order.openQuantity
-    for level in levels where ladder.price(level) != 0 && order.accepts(ladder.price(level)) {
+    var (value, cost): (Double, Double) = (0, 0)
+    for level in levels where open > 0 && ladder.price(level) != 0 && order.accepts(ladder.price(level)) {
       let slot: Int = Book.slot(level - levels.lowerBound, isTrade: false, for: order)
-      open -= quantity(upTo: open, of: ladder.quantity(level) * rules.bookRatio, slot, order.instrument)
+      let part: Int64 = quantity(upTo: open, of: ladder.quantity(level) * rules.bookRatio, slot, order.instrument)
+      guard part > 0 else { continue }
+      cost += account.cost(order.instrument, order.direction, quantity: part, price: ladder.price(level), after: value)
+      value += ladder.price(level) * Double(part) * order.instrument.multiplier
+      open -= part
     }
-    return open == 0
+    return open == 0 && (cost <= order.frozen + 1e-6 || account.covers(cost, reserved: order.frozen))
   }
 
   // MARK: Resting orders
@@ -189,8 +194,12 @@ extension Exchange {
       guard order.accepts(ladder.price(level)) else { break }
       let price: Double = isPassive ? order.restingPrice ?? ladder.price(level) : ladder.price(level)
       let slot: Int = Book.slot(level - levels.lowerBound, isTrade: false, for: order)
-      if take(order, ladder.quantity(level) * rules.bookRatio, slot, at: price, isPassive: isPassive) {
+      let share: Double = ladder.quantity(level) * rules.bookRatio
+      if take(order, share, slot, at: price, isPassive: isPassive) {
         lastFill = price
+      } else if quantity(upTo: order.openQuantity, of: share, slot, order.instrument) > 0 {
+        // The cash does not pay for this level, and no order passes a better price.
+        break
       }
     }
     return lastFill

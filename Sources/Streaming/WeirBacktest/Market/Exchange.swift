@@ -320,16 +320,24 @@ final class Exchange {
   func fillIfPaid(_ order: Order, _ quantity: Int64, at price: Double, time: Int64, isPassive: Bool = false) -> Bool {
     // Adjusted prices of stocks can be negative; a purchase would then bring cash.
     guard rules.isFutures || price > 0 else { return false }
-    let cost = account.cost(order.instrument, order.direction, quantity: quantity, price: price)
-    let reserved = order.frozen * (Double(quantity) / Double(order.openQuantity))
+    let (instrument, direction) = (order.instrument, order.direction)
+    // Each level of a book is a fill, so there the minimum commission is for the whole order.
+    let earlier: Double = rules.hasSnapshots ? order.filled.value : 0
+    let cost: Double = account.cost(instrument, direction, quantity: quantity, price: price, after: earlier)
+    let fee: Double = account.fee(instrument, direction, quantity: quantity, price: price, after: earlier)
+    let part: Double = Double(quantity) / Double(order.openQuantity)
+    // What this fill pays of that minimum beyond its part, the rest of the order need not keep reserved.
+    let wholeFee: Double = account.fee(
+      instrument, direction, quantity: order.openQuantity, price: price, after: earlier)
+    let prepaid: Double = rules.hasSnapshots ? max(0, min(fee - wholeFee * part, order.frozen * (1 - part))) : 0
+    let reserved: Double = order.frozen * part + prepaid
     guard cost <= reserved + 1e-6 || account.covers(cost, reserved: reserved) else {
       note(.cashAtFill)
       return false
     }
-    // Each level of a book is a fill, so there the minimum commission is for the whole order.
-    let earlier: Double = rules.hasSnapshots ? order.filled.value : 0
-    let fee = account.fee(order.instrument, order.direction, quantity: quantity, price: price, after: earlier)
     fill(order, quantity, at: price, time: max(time, order.time), fee: fee, isPassive: isPassive)
+    order.frozen -= prepaid
+    account.frozen -= prepaid
     return true
   }
 

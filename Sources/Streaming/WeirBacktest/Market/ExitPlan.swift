@@ -1,7 +1,7 @@
 /// The stop loss and the take profit of an order that opens a position. A price of 0 is none.
 final class ExitPlan {
-  let stopLoss: Double
-  let takeProfit: Double
+  fileprivate(set) var stopLoss: Double
+  fileprivate(set) var takeProfit: Double
   /// The distance of the closing limit order from the last price; nil for a market order.
   let slippage: Double?
   /// The time after which the opening order is cancelled.
@@ -42,6 +42,17 @@ extension Exchange {
     for entry in instrument.brackets where entry.direction.isLong == isLong {
       guard let plan = entry.request.exits else { continue }
       plan.closedQuantity = entry.filled.quantity - (plan.exit?.filled.quantity ?? 0)
+    }
+  }
+
+  /// Converts the prices and the unclosed quantities of the exits when each share becomes `factor` shares.
+  func splitExits(of instrument: Instrument, by factor: Double) {
+    for entry in instrument.brackets {
+      guard let plan = entry.request.exits else { continue }
+      plan.stopLoss /= factor
+      plan.takeProfit /= factor
+      let unclosed: Int64 = max(0, entry.filled.quantity - plan.closedQuantity - (plan.exit?.filled.quantity ?? 0))
+      plan.closedQuantity += unclosed - (Double(unclosed) * factor).wholeQuantity
     }
   }
 

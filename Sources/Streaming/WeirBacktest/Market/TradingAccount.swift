@@ -44,11 +44,13 @@ final class TradingAccount {
   }
 
   /// The cash that opening a position needs: its value or margin, and its fee. Closing needs none.
-  func cost(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double) -> Double {
+  func cost(
+    _ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double, after earlier: Double = 0
+  ) -> Double {
     guard direction.opens, rules.hasAccount else { return 0 }
     let value = abs(price) * Double(quantity) * instrument.multiplier
     return value * (instrument.contract?.marginRatio ?? 1)
-      + fee(instrument, direction, quantity: quantity, price: price)
+      + fee(instrument, direction, quantity: quantity, price: price, after: earlier)
   }
 
   /// Whether the available cash and `reserved` pay for `cost`, but for rounding errors.
