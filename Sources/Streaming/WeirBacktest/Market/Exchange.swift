@@ -326,7 +326,7 @@ final class Exchange {
     let cost: Double = account.cost(instrument, direction, quantity: quantity, price: price, after: earlier)
     let fee: Double = account.fee(instrument, direction, quantity: quantity, price: price, after: earlier)
     let part: Double = Double(quantity) / Double(order.openQuantity)
-    // What this fill pays of that minimum beyond its part, the rest of the order need not keep reserved.
+    // The reserve of the remaining quantity falls by the commission that this fill pays in advance.
     let wholeFee: Double = account.fee(
       instrument, direction, quantity: order.openQuantity, price: price, after: earlier)
     let prepaid: Double = rules.hasSnapshots ? max(0, min(fee - wholeFee * part, order.frozen * (1 - part))) : 0
