@@ -98,12 +98,16 @@ extension GraphBoard {
     return try session.controlled(found)
   }
 
-  /// A group can get a graph while the node that has one of that name is down. Both would write the same results.
-  func requireNoRunningNamesake(of name: String, for session: SessionContext) throws {
+  /// A group can get a graph while the node that has one of that name is down. On the same tables, both would write
+  /// the same results.
+  func requireNoRunningNamesake(of own: GraphEntry, for session: SessionContext) throws {
     guard folder.group == nil else { return }
+    let (name, tables): (String, Set<String>) = (own.name, Set(own.record.definition.tables))
     for group in session.site.graphGroups {
       let entries: [GraphEntry] = try Self.entries(of: group, at: session.site)
-      guard entries.contains(where: { $0.name == name && $0.record.wish == .running }) else { continue }
+      guard let other = entries.first(where: { $0.name == name })?.record, other.wish == .running,
+        !tables.isDisjoint(with: other.definition.tables)
+      else { continue }
       throw KernelError(.name, "\(name) already runs in raft group \(group.id)", hint: "drop the graph of this node")
     }
   }

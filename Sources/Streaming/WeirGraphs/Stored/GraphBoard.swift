@@ -243,7 +243,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   ) throws {
     do {
       try known.record.owner.requireActive(at: session.site)
-      try requireNoRunningNamesake(of: known.name, for: session)
+      try requireNoRunningNamesake(of: known, for: session)
       guard known.author != nil || known.record.definition.isStored else {
         throw KernelError.value("\(known.name) has a value that has ended with its process; submit the graph again")
       }
