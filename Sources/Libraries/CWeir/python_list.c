@@ -1,38 +1,10 @@
 // Converts the Arrow arrays that Weir exports into Python lists. Such an array has no offset.
-// The loop is in C because it makes an object for each value. It needs no header of Python: it uses the stable ABI, and
-// the start of the datetime module's C API, which is the same since Python 3.7.
+// The loop is in C because it makes an object for each value. Beyond the stable ABI, it uses the start of the
+// datetime module's C API, which is the same since Python 3.7.
+#include "python_abi.h"
 #include "weir.h"
 #include <stdio.h>
 #include <string.h>
-
-typedef struct object object;
-
-// Weak, so that the library also loads in a process without Python.
-#define PYTHON extern __attribute__((weak))
-PYTHON object _Py_NoneStruct;
-PYTHON void Py_IncRef(object *);
-PYTHON void Py_DecRef(object *);
-PYTHON object *PyBool_FromLong(long);
-PYTHON object *PyLong_FromLongLong(long long);
-PYTHON object *PyFloat_FromDouble(double);
-PYTHON object *PyBytes_FromStringAndSize(const char *, ptrdiff_t);
-PYTHON object *PyUnicode_DecodeUTF8(const char *, ptrdiff_t, const char *errors);
-PYTHON object *PyList_New(ptrdiff_t);
-PYTHON object *PyList_GetItem(object *, ptrdiff_t);
-PYTHON object *PyList_GetSlice(object *, ptrdiff_t, ptrdiff_t);
-PYTHON int PyList_SetItem(object *, ptrdiff_t, object *);
-PYTHON object *PyTuple_New(ptrdiff_t);
-PYTHON int PyTuple_SetItem(object *, ptrdiff_t, object *);
-PYTHON object *PyImport_ImportModule(const char *);
-PYTHON object *PyObject_GetAttrString(object *, const char *);
-PYTHON object *PyObject_CallFunction(object *, const char *format, ...);
-PYTHON void PyObject_GC_UnTrack(void *);
-PYTHON void *PyCapsule_Import(const char *, int);
-PYTHON void *PyMem_Calloc(size_t, size_t);
-PYTHON void PyMem_Free(void *);
-PYTHON object *PyErr_NoMemory(void);
-PYTHON int PyErr_BadArgument(void);
-PYTHON int PyErr_CheckSignals(void);
 
 typedef struct {
   object *date_type, *datetime_type, *time_type, *delta_type, *zone_type, *utc;
@@ -49,11 +21,6 @@ typedef struct {
   object *helper;
   const datetime_api *times;
 } column;
-
-static object *shared(object *value) {
-  Py_IncRef(value);
-  return value;
-}
 
 static bool bit(const void *bitmap, int64_t row) { return ((const uint8_t *)bitmap)[row / 8] >> (row % 8) & 1; }
 

@@ -374,6 +374,8 @@ void *weir_new_capsule(const char *name);
 /* In a Python process, with the GIL held: a new list of the values in a result of weir_export_array, with a tuple for
  * each row of a table. NULL with a Python exception after a failure. */
 void *weir_new_list(const struct ArrowSchema *schema, const struct ArrowArray *array);
+/* In a Python process, with the GIL held: a new tuple of the package's built-in functions, which use these helpers. */
+void *weir_new_calls(void *helpers);
 
 #ifdef __cplusplus
 }

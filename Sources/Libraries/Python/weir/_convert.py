@@ -40,9 +40,6 @@ class Converter:
         self._function, self._session = function, session
 
     def __call__(self, value: object) -> Handle:
-        # Most parameters are such a number.
-        if type(value) is int and -_LONG_MAX <= value <= _LONG_MAX:
-            return Handle.of(lib.weir_new_integer, b"LONG", value)
         try:
             return self._convert(value)
         except _native.TOO_DEEP:

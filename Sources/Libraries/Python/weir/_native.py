@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import os
 import sys
+from collections.abc import Callable
 from ctypes import CFUNCTYPE, POINTER, Structure, byref, c_bool, c_char_p, c_double, c_int, c_int64, c_size_t, c_void_p
 from typing import Any
 
@@ -95,7 +96,6 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "prepare_large": (c_int, _P, c_char_p, _P),
     "changed_rows": (c_int64, _P),
     "may_have_written": (c_bool, _P),
-    "start_execute": (Task, _P, _P, _P, c_size_t),
     "start_describe": (Task, _P),
     "finalize": (None, _P),
     "tokens": (c_int, c_char_p, _P),
@@ -113,7 +113,6 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "value_type": (c_char_p, _P),
     "value_count": (c_size_t, _P),
     "value_column_count": (c_size_t, _P),
-    "value_has_mixed_column": (c_bool, _P),
     "value_is_null": (c_bool, _P),
     "value_integer": (c_int64, _P),
     "value_double": (c_double, _P),
@@ -250,6 +249,12 @@ def pointers(handles: list[Handle]) -> ctypes.Array[c_void_p]:
     """An array of the values, which is valid while the list lives."""
     return (c_void_p * len(handles))(*[handle.value for handle in handles])
 
+
+# `python_calls.c` describes them.
+start_statement: Callable[[Statement, list[tuple[str, Any]], Callable[[object], Handle]], Handle | Task | None]
+table_rows: Callable[[Handle, int], list[tuple[Any, ...]] | None]
+_new_calls = ctypes.PYFUNCTYPE(ctypes.py_object, ctypes.py_object)(("weir_new_calls", lib))
+start_statement, table_rows = _new_calls((Task, Handle, c_string))
 
 _duckdb_path = ctypes.create_string_buffer(4096)
 

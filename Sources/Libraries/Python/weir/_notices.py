@@ -7,7 +7,6 @@ import re
 import sys
 import threading
 import warnings
-from collections.abc import Iterator
 from ctypes import c_void_p
 from types import FrameType
 
@@ -36,27 +35,32 @@ def warn(name: str, text: str) -> None:
     deliver(f"warning: {text} [{name}]")
 
 
-@contextlib.contextmanager
-def as_warnings(session: c_void_p) -> Iterator[None]:
+class AsWarnings:
     """Issues the notices of a call at its end. Only on the caller's thread can a filter turn one into an exception."""
-    thread = threading.get_ident()
-    calls = _collecting.setdefault(thread, [])
-    if calls and calls[-1][0] is session:
-        yield
-        return
-    texts: list[str] = []
-    calls.append((session, texts))
-    has_failed = True
-    try:
-        yield
-        has_failed = False
-    finally:
-        calls.pop()
-        if not calls:
+
+    __slots__ = ("_session", "_texts")
+
+    def __init__(self, session: c_void_p) -> None:
+        self._session = session
+        # None within another call of the same session, which gets the notices.
+        self._texts: list[str] | None = None
+
+    def __enter__(self) -> None:
+        calls = _collecting.setdefault(threading.get_ident(), [])
+        if not calls or calls[-1][0] is not self._session:
+            self._texts = []
+            calls.append((self._session, self._texts))
+
+    def __exit__(self, failure: type[BaseException] | None, *_: object) -> None:
+        if self._texts is None:
+            return
+        thread = threading.get_ident()
+        _collecting[thread].pop()
+        if not _collecting[thread]:
             del _collecting[thread]
-        for text in texts:
+        for text in self._texts:
             # A warning must not take the place of the call's own exception.
-            with contextlib.suppress(Warning) if has_failed else contextlib.nullcontext():
+            with contextlib.suppress(Warning) if failure else contextlib.nullcontext():
                 name = re.search(r" \[([a-z-]+)\]$", text, re.MULTILINE)
                 warnings.warn(Warning(text, name[1] if name else None), stacklevel=_caller_level())
 

@@ -18,6 +18,8 @@ Parameters = Sequence[object] | Mapping[str, object]
 
 # Finds every name of a script, and the words in its strings and comments.
 _WORD = re.compile(r"[A-Za-z_\x80-\U0010ffff][\w\x80-\U0010ffff]*", re.ASCII)
+# The words of shorter texts are kept, because programs repeat them.
+_KEPT_LENGTH = 4096
 
 
 def _bindable(value: object) -> object:
@@ -25,8 +27,10 @@ def _bindable(value: object) -> object:
     if not isinstance(value, list) and (type(value) is not int or value < 2**63):
         return value
     items: list[Any] = value if isinstance(value, list) else [value]
+    if set(map(type, items)) - {type(None)} != {int}:
+        return value
     numbers = [item for item in items if item is not None]
-    if not numbers or any(type(number) is not int for number in numbers) or not 2**63 <= max(numbers) < 2**64:
+    if not 2**63 <= max(numbers) < 2**64:
         return value
     from decimal import Decimal
 
@@ -36,16 +40,22 @@ def _bindable(value: object) -> object:
 
 def bound(parameters: Parameters) -> list[tuple[str, Any]]:
     """The parameters under the names that `weir_execute` takes."""
-    if isinstance(parameters, (str, bytes)):
-        raise TypeError(f"the parameters must be a list or a dict, got {type(parameters).__name__}")
-    if not isinstance(parameters, (list, tuple)) and isinstance(parameters, Mapping):
-        return [(f"${name}", _bindable(value)) for name, value in parameters.items()]
+    if not isinstance(parameters, (list, tuple)):
+        if isinstance(parameters, (str, bytes)):
+            raise TypeError(f"the parameters must be a list or a dict, got {type(parameters).__name__}")
+        if isinstance(parameters, Mapping):
+            return [(f"${name}", _bindable(value)) for name, value in parameters.items()]
     return [("?", _bindable(value)) for value in parameters]
 
 
 @functools.lru_cache(256)
 def _tokens(text: bytes) -> tuple[str, ...]:
     return tuple(to_python(Handle.of(lib.weir_tokens, text)).to_list())
+
+
+@functools.lru_cache(256)
+def _names(text: str) -> frozenset[str]:
+    return frozenset(_WORD.findall(text))
 
 
 def duration_columns(frame: Any) -> set[str]:
@@ -85,8 +95,7 @@ class Query:
 
     @functools.cached_property
     def _words(self) -> tuple[str, ...]:
-        """The tokens. Those of short texts are kept, because programs repeat them."""
-        return _tokens(self.encoded) if len(self.encoded) < 4096 else _tokens.__wrapped__(self.encoded)
+        return _tokens(self.encoded) if len(self.encoded) < _KEPT_LENGTH else _tokens.__wrapped__(self.encoded)
 
     def refuse_delete(self, frames: Mapping[str, object]) -> None:
         """Refuses a `delete` from a frame, which would change only its copy."""
@@ -211,7 +220,7 @@ def caller_frames(query: Query) -> dict[str, object]:
     code = sys._getframe(3)
     own, outer = code.f_locals, code.f_globals
     found: dict[str, object] = {}
-    for word in _WORD.findall(query.text):
+    for word in (_names if len(query.text) < _KEPT_LENGTH else _names.__wrapped__)(query.text):
         if (word in own or word in outer) and _is_frame(value := own[word] if word in own else outer[word]):
             found[word] = value
     return found

@@ -12,7 +12,7 @@ import time
 import weakref
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from ctypes import byref, c_char_p, c_void_p
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from . import _callbacks, _equivalents, _homes, _native, _notices, _registered, _subscription, _workers
 from ._batches import Batches, feed
@@ -138,9 +138,10 @@ class Session:
             if frames or self._durations:
                 query.match_durations(self._durations | {name: duration_columns(own) for name, own in frames.items()})
             statement: Statement = self._prepare(query.text, is_large)
-            if not frames:
-                self._refuse_lists(statement, query.values)
-            return self._execute(statement, [*query.values, *frames.items()], timeout)
+            if frames:
+                return self._execute(statement, [*query.values, *frames.items()], timeout)
+            self._refuse_lists(statement, query.values)
+            return self._execute(statement, query.values, timeout)
 
     def _refuse_lists(self, statement: Statement, values: list[tuple[str, Any]]) -> None:
         """Refuses an insert whose parameters look like rows, as other drivers take them."""
@@ -172,12 +173,14 @@ class Session:
 
     def _execute(self, statement: Statement, values: list[tuple[str, Any]], timeout: float | None = None) -> Handle:
         """Runs a statement with values under the names that `weir_execute` takes."""
-        names = None
-        if [name for name, _ in values].count("?") < len(values):
-            names = (c_char_p * len(values))(*(c_string(name, "a name") for name, _ in values))
-        handles = [self._functions.convert(value) for _, value in values]
-        arguments = statement, names, pointers(handles), len(handles)
-        return self._perform(lambda _: lib.weir_start_execute(*arguments), timeout=timeout)
+        _callbacks.drop_released()
+        self._task_count += 1
+        started = _native.start_statement(statement, values, self._functions.convert)
+        if isinstance(started, Handle):
+            return started
+        if started is None:
+            self._raise(_native.last_error())
+        return self._perform(lambda _: started, timeout=timeout, is_counted=False)
 
     def _run_cell(
         self,
@@ -229,7 +232,7 @@ class Session:
 
     def _noticing(self) -> contextlib.AbstractContextManager[None]:
         """Surrounds a call that may cause notices."""
-        return _notices.as_warnings(self._handle) if self._uses_warnings else _UNNOTICED
+        return _notices.AsWarnings(self._handle) if self._uses_warnings else _UNNOTICED
 
     def _get(self, name: str) -> Handle:
         return self._perform(lib.weir_start_get, c_string(name, "a name"))
@@ -434,16 +437,20 @@ class Session:
             return task.finish()
         except Error as error:
             if not (is_late and isinstance(error, Interrupted)):
-                raised = self._functions.cause(error)
-                if isinstance(raised, Error) and raised.cause in _registered.REFUSALS:
-                    error.cause = raised.cause
-                raise error from raised
+                self._raise(error)
             limit = self._policy and self._policy.time_limit
             if timeout is None or (limit and limit < timeout):
                 late = f"the script was interrupted after the policy's time limit of {limit} s"
             else:
                 late = f"the script was interrupted after its timeout of {timeout} s"
             raise Interrupted(f"{error}\n{late}", error.kind, late, error.line, error.column) from None
+
+    def _raise(self, error: Error) -> NoReturn:
+        """Raises the error of a script, with the exception of the Python function that has caused it."""
+        raised = self._functions.cause(error)
+        if isinstance(raised, Error) and raised.cause in _registered.REFUSALS:
+            error.cause = raised.cause
+        raise error from raised
 
     def _stop(self, task: Task) -> bool:
         """Cancels a task, and tells whether it has ended. Later tasks wait for one that has not."""

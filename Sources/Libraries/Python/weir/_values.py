@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import ctypes
 import functools
 import importlib
@@ -271,13 +270,11 @@ class Table(Value):
 
     def fetchall(self) -> list[tuple[Any, ...]]:
         """A tuple for each row, with None for null."""
-        return rows_of(self._handle, 0, len(self))
+        rows = _listed(self._handle)
+        return rows_of(self._handle, 0, len(self)) if rows is None else rows
 
-    def _rows(self) -> list[tuple[Any, ...]]:
-        # Arrow has no type for mixed values. A failure is repeated column by column, for the name in its message.
-        if not lib.weir_value_has_mixed_column(self._handle) or "ANY" not in self.types:
-            with contextlib.suppress(Error):
-                return _arrow.ExportedArray.of(self._handle).to_list()
+    def _rows_by_columns(self) -> list[tuple[Any, ...]]:
+        """Arrow has no type for mixed values. This also repeats a failed conversion, for the name in its message."""
         columns = []
         for index, name in enumerate(self.columns):
             try:
@@ -327,12 +324,21 @@ class Table(Value):
 
 def rows_of(table: Handle, start: int, end: int) -> list[tuple[Any, ...]]:
     """Some rows of a table, which may be spilled."""
-    if end - start == table.count <= PART_ROWS and lib.weir_value_form(table) == _native.TABLE:
-        return Table(table)._rows()
+    if end - start == table.count and (whole := _listed(table)) is not None:
+        return whole
     rows: list[tuple[Any, ...]] = []
     for first in range(start, end, PART_ROWS):
-        rows += Table(table.slice(first, min(PART_ROWS, end - first)))._rows()
+        part = table.slice(first, min(PART_ROWS, end - first))
+        rows += _listed(part) or Table(part)._rows_by_columns()
     return rows
+
+
+def _listed(table: Handle) -> list[tuple[Any, ...]] | None:
+    """The rows of a table that is one part; None for any other, and where a value has no Arrow or Python form."""
+    try:
+        return _native.table_rows(table, PART_ROWS)
+    except ValueError:
+        return None
 
 
 def _series(column: Any, pandas: Any, pyarrow: Any, date_as_object: bool) -> Any:

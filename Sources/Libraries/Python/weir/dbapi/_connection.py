@@ -56,7 +56,7 @@ class Connection:
         """Each statement is committed already. This returns when its rows are synced to the disk."""
         self._check_open()
         if self._clean_count != self.session._task_count:
-            with _errors.translated():
+            with _errors.translated:
                 self.session.run("transaction {}")
         self._clean_count = self.session._task_count
 
@@ -70,7 +70,7 @@ class Connection:
             raise _errors.NotSupportedError(text, "unsupported")
 
     def close(self) -> None:
-        with _errors.translated():
+        with _errors.translated:
             self.session.close()
 
     def __enter__(self) -> Connection:
@@ -89,9 +89,10 @@ class Connection:
         earlier_count = session._task_count
         statement = session._prepare(text, is_large=True)
         values: list[tuple[str, Any]] = bound(used(parameters, session, statement))
-        if values and all(isinstance(value, tuple) for _, value in values) and session._describe(statement)["inserts"]:
-            raise _errors.ProgrammingError("the parameters are a list of rows; use `executemany`", "arguments")
-        session._refuse_lists(statement, values)
+        if values and isinstance(values[0][1], (list, tuple)):
+            if all(isinstance(value, tuple) for _, value in values) and session._describe(statement)["inserts"]:
+                raise _errors.ProgrammingError("the parameters are a list of rows; use `executemany`", "arguments")
+            session._refuse_lists(statement, values)
         try:
             value = session._execute(statement, values)
         finally:
@@ -116,7 +117,7 @@ def connect(
     """
     _session._check_timeout(timeout)
     milliseconds: int = int(min(timeout * 1000, _MILLISECONDS_MAX))
-    with _errors.translated():
+    with _errors.translated:
         session: Session = _session.connect(home, read_only, module_dirs, config, timezone, warnings=True)
     lib.weir_set_busy_timeout(session._handle, milliseconds)
     lib.weir_store_tables(session._handle)

@@ -58,7 +58,7 @@ class _Result:
         if count <= len(ahead) or start == self.count:
             return [ahead.popleft() for _ in range(min(count, len(ahead)))]
         end = min(self.count, start + max(count - len(ahead), min(start, PART_ROWS // 4)))
-        with translated():
+        with translated:
             rows = self._convert(start, end)
         rows[:0] = ahead
         self._converted_count, self._ahead = end, deque(rows[count:])
@@ -93,7 +93,7 @@ class Cursor:
     def execute(self, operation: str, parameters: Parameters | None = ()) -> Cursor:
         """Runs a script with a sequence of values for each `?`, or a mapping of values for each `$name`."""
         self._reset()
-        with translated(), self.connection.session._noticing():
+        with translated, self.connection.session._noticing():
             try:
                 statement, value = self.connection._run(operation, () if parameters is None else checked(parameters))
             except Error as error:
@@ -108,7 +108,7 @@ class Cursor:
     def executemany(self, operation: str, seq_of_parameters: Iterable[Parameters]) -> Cursor:
         """Runs a statement for each set of parameters. An insert whose values are all parameters writes batches."""
         self._reset()
-        with translated(), self.connection.session._noticing():
+        with translated, self.connection.session._noticing():
             self.rowcount = execute_many(self.connection.session, operation, seq_of_parameters)
         return self
 

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Iterator
-
 from .. import _errors
 from .._errors import Warning as Warning
 
@@ -71,15 +68,19 @@ _CLASSES: dict[str, type[Error]] = {
 }
 
 
-@contextlib.contextmanager
-def translated() -> Iterator[None]:
+class _Translation:
     """Gives a `weir.Error` the class that its kind has in PEP 249."""
-    try:
-        yield
-    except Error:
-        raise
-    except _errors.Error as error:
+
+    def __enter__(self) -> None:
+        return None
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        if not isinstance(error, _errors.Error) or isinstance(error, Error):
+            return
         is_conflict: bool = error.cause == "write-conflict"
         own = (OperationalError if is_conflict else _CLASSES.get(error.kind, OperationalError))(str(error))
         vars(own).update(vars(error))
         raise own from error.__cause__
+
+
+translated: _Translation = _Translation()

@@ -6,6 +6,7 @@ import datetime
 import decimal
 import itertools
 import math
+import operator
 import uuid
 from collections.abc import Collection, Iterable, Iterator, Mapping, Set
 from typing import Any
@@ -63,7 +64,11 @@ def _runs(session: Session, text: str, statement: Statement, rows: Iterator[Para
     # The head ends with the opening parenthesis.
     group = ", ".join("?" * len(markers)) + ")"
     size = _BATCH_ROWS if is_ordinary else max(_MARKERS_MAX // len(markers), 1)
-    numbered = (_values(row, number, markers) for number, row in enumerate(rows))
+    width: int = len(markers) if markers.count("?") == len(markers) else -1
+    numbered = (
+        row if type(row) is tuple and len(row) == width else _values(row, number, markers)
+        for number, row in enumerate(rows)
+    )
     while batch := list(itertools.islice(numbered, size)):
         if not is_ordinary:
             yield head + ",\n(".join([group] * len(batch)), list(itertools.chain.from_iterable(batch))
@@ -90,12 +95,12 @@ def _columns(rows: list[tuple[object, ...]]) -> list[object] | None:
     """A list for each column, or a null for one without values; None if a vector would change a value."""
     columns: list[object] = []
     for index in range(len(rows[0])):
-        values: list[Any] = [row[index] for row in rows]
-        samples = {type(value): value for value in values if value is not None}
+        values: list[Any] = list(map(operator.itemgetter(index), rows))
+        samples: dict[type, object] = _samples(values)
         if float in samples and len(samples) > 1:
             # pandas has NaN for a missing value of any type.
             values = [None if type(value) is float and math.isnan(value) else value for value in values]
-            samples = {type(value): value for value in values if value is not None}
+            samples = _samples(values)
         if samples.keys() == {int, float}:
             if any(type(value) is int and abs(value) > 2**53 for value in values):
                 return None
@@ -103,6 +108,13 @@ def _columns(rows: list[tuple[object, ...]]) -> list[object] | None:
             return None
         columns.append(values if samples else None)
     return columns if any(columns) else None
+
+
+def _samples(values: list[Any]) -> dict[type, object]:
+    """One value of each type, apart from None."""
+    samples: dict[type, object] = dict(zip(map(type, values), values, strict=True))
+    samples.pop(type(None), None)
+    return samples
 
 
 def _is_scalar(value: object) -> bool:
