@@ -325,9 +325,10 @@ final class PersistenceWorker: @unchecked Sendable {
 
   private func write(_ rows: Write, to queue: WriteQueue) {
     var failure: KernelError?
-    do { try queue.files.append(try MessageBlock.joined(rows.blocks.map(\.block)), with: rows.positions) } catch {
-      failure = KernelError(converting: error)
-    }
+    do {
+      try queue.files.makeRoom()
+      try queue.files.append(try MessageBlock.joined(rows.blocks.map(\.block)), with: rows.positions)
+    } catch { failure = KernelError(converting: error) }
     end(queue, rows.blocks, failure)
   }
 

@@ -163,6 +163,12 @@ final class StreamFiles: @unchecked Sendable {
     monitor.withLock { if lock != nil { log.noteSync(upTo: pending.end) } }
   }
 
+  /// Syncs a log that will soon have too many unsynced records. It would sync itself within an append, under its locks.
+  /// - Throws: as `sync`.
+  func makeRoom() throws {
+    if monitor.withLock({ log.fileSync.unsyncedCount > RecordLog.recordsMax / 8 * 7 }) { try sync() }
+  }
+
   /// Syncs the rows and records their end, so that a check notices a file that was cut.
   /// - Throws: `.io`
   func markEnd() throws {

@@ -37,7 +37,11 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
 
   func position(of writer: UInt64) -> WritePosition? { positions.withLock { $0[writer] } }
 
-  func willChange() throws { if queue == nil { try WriteRound.ofTask?.awaitJournal() } }
+  func willChange() throws {
+    guard queue == nil else { return }
+    try WriteRound.ofTask?.awaitJournal()
+    try files.makeRoom()
+  }
 
   func admit(_ step: inout TableStep) throws -> Bool {
     guard let round = WriteRound.ofTask, step.operation.isInsert else { return true }
