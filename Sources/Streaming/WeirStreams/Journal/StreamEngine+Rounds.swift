@@ -12,7 +12,7 @@ extension StreamEngine {
   ) throws -> Int {
     var count: Int = 0
     func bytes() throws -> [UInt8] {
-      guard let rows = try SnapshotFile.encodedIfStorable(columns) else { return [.max] }
+      guard let rows = try JournalRows.encoded(columns) else { return [.max] }
       return [UInt8(input), writesResults ? 1 : 0] + rows
     }
     try rounds.run(call: pipelineNode.key, with: bytes, as: pipelineNode) {
@@ -31,7 +31,7 @@ extension StreamEngine {
     let columns: [Vector] = try bytes.withUnsafeBytes { bytes in
       var decoder: ByteDecoder = ByteDecoder(bytes, at: FilePlace(name))
       _ = try decoder.run(2)
-      return try SnapshotFile.columns(from: &decoder)
+      return try JournalRows.columns(from: &decoder)
     }
     _ = try append(columns, input: Int(bytes[0]), writesResults: bytes[1] != 0)
   }
@@ -77,12 +77,5 @@ final class RoundClock: Clock {
       }
       return last.time
     }
-  }
-}
-
-extension SnapshotFile {
-  /// Nil for columns such as tuples. A replay leaves their round out.
-  static func encodedIfStorable(_ columns: [Vector]) throws -> [UInt8]? {
-    do { return try encoded(columns) } catch let error as KernelError where error.kind == .unsupported { return nil }
   }
 }
