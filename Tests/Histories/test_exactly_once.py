@@ -125,3 +125,40 @@ def test_joined_rows_of_a_join(seed: int) -> None:
         # A left row waits for a later right row of its key.
         expected = [(v, v) for v in range(1, min(lefts, rights - 3) + 1) if v % 5]
         assert sorted((v, w) for v, w, _ in pairs) == expected
+
+
+def test_a_replay_refills_no_table_that_was_created_again() -> None:
+    with Process() as weir:
+        start = TABLES + "\n" + HANDLERS
+        run(weir, start)
+        run(weir, "n = tableInsert(ticks, table(long(0 1 2) as v))")
+        run(weir, 'dropDatabase("dfs://d")\n' + TABLES.partition("}\n")[2])
+        weir.restart(kill=True)
+        run(weir, start)
+        assert run(weir, 'flushStreaming(); exec count(*) from loadTable("dfs://d", `rows)') == 0
+        assert run(weir, "size(copies)") == 6
+
+
+def test_a_kill_while_rows_with_tuples_are_sent_again() -> None:
+    start = """share table([false] as isDown, [false] as pauses) as service
+    def listed(rows): table(rows.v as v, loop(x -> [x, string(x)], rows.v) as parts)
+    def checked(rows) {
+      if (objByName(`service).isDown[0]) throw "down"
+      return table(long(each(x -> x[0], rows.parts)) as v)
+    }
+    def pause(rows) { if (objByName(`service).pauses[0]) { sleep(500); mkdir("paused"); sleep(60000) } }
+    g = createStreamGraph("g")
+    sums = g.source(`ticks, [`v], [LONG]).map(listed).map(checked).reactiveStateEngine(<cumsum(v) as total>)
+    out = sums.sink(`totals)
+    out = sums.sink(pause)
+    g.submit()"""
+    feed = "appendOrcaStreamTable(`ticks, table(long(%s) as v)); flushStreaming()"
+    with Process() as weir:
+        run(weir, start)
+        run(weir, "update service set isDown = true; " + feed % "1 2")
+        resend = 'update service set isDown = false, pauses = true; resendOrcaFailedRows("g")'
+        weir.kill_during(resend, 30, until=weir.directory / "paused")
+        weir.restart()
+        run(weir, start)
+        run(weir, feed % "[4]")
+        assert run(weir, "exec total from orca_table.totals") == [1, 3, 7]

@@ -88,13 +88,14 @@ class Life:
 
     def truncate_sink(self) -> None:
         self.truncated_count = len(self.check())
-        self.run('truncate("dfs://d", `rows)')
+        drop = 'db = database("dfs://d"); dropTable(db, `rows); made = db.createPartitionedTable(%s, `rows, `v)'
+        self.run(self.chance.choice(['truncate("dfs://d", `rows)', drop % "table(1:0, [`v], [LONG])"]))
         self.weir.restart(kill=True)
         self.start()
 
     def clear_source(self) -> None:
         self.cleared = self.check()
-        self.run('saved = takeOrcaCheckpoint("g"); clearTablePersistence(orca_table.ticks)')
+        self.run("clearTablePersistence(orca_table.ticks)")
         self.weir.restart(kill=self.chance.random() < 0.5)
         if self.chance.random() < 0.5:
             self.run(f"{START}\n{self.feed(20)}")

@@ -55,11 +55,13 @@ extension StandardCatalog {
       .vector(try StringVector(try DatabasePaths.database(call, 0).tableNames))
     },
     Builtin("dropDatabase(dbDir)", aliases: ["dropDB"]) { call in
+      try call.session.site.services.willRemoveFiles()
       try call.session.databases.drop(try call.string(0))
       return .missing
     },
     Builtin("dropTable(dbHandle, tableName)") { call in
       let database = try DatabasePaths.database(call, 0)
+      try call.session.site.services.willRemoveFiles()
       try call.session.databases.dropTable(try call.string(1), in: database)
       return .missing
     },

@@ -11,6 +11,10 @@ package protocol SiteService: AnyObject, Sendable {
   /// - Throws: `.interrupted`
   func willReplace(_ name: String) throws
 
+  /// Called before a statement removes the files of a stored table. The caller holds no lock.
+  /// - Throws: `.interrupted`
+  func willRemoveFiles() throws
+
   /// Called when a shared object has lost its name.
   func didRemove(_ name: String)
 
@@ -61,6 +65,7 @@ package protocol SiteService: AnyObject, Sendable {
 
 extension SiteService {
   package func willReplace(_ name: String) throws {}
+  package func willRemoveFiles() throws {}
   package func didRemove(_ name: String) {}
   package func didEndFeed(_ feed: Table, because reason: String) {}
   package func writeQueuedRows() throws {}
@@ -103,6 +108,7 @@ package struct SiteServices: ~Copyable, Sendable {
   func checkRemoval(of name: String) throws { for service in all { try service.checkRemoval(of: name) } }
   func willReplace(_ name: String) throws { for service in all { try service.willReplace(name) } }
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }
+  package func willRemoveFiles() throws { for service in all { try service.willRemoveFiles() } }
   package func settle() throws { for service in all { try service.settle() } }
   package func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
 

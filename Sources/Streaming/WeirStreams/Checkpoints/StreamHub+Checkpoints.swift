@@ -86,6 +86,21 @@ extension StreamHub {
     }
   }
 
+  /// Makes the rounds so far final. A replay could not read the rows of a removed source, and would write its results
+  /// again into the successor of a removed output, which has no positions.
+  package func willRemoveFiles() throws {
+    guard !Self.isInsideNode else { return }
+    for journal in monitor.withLock({ subscriptions }).compactMap(\.journal) {
+      try journal.settleIfPossible(syncsOffset: true)
+    }
+    let leaders: [PipelineNode] = monitor.withLock {
+      pipelines.nodes.filter {
+        $0.pipeline?.nodes[0] === $0 && $0.pipeline?.nodes.contains { $0.journal != nil } == true
+      }
+    }
+    for node in leaders { try awaitCheckpoints(of: node, storesOffsets: true) }
+  }
+
   /// Has subscriptions store the offsets that wait for the sync of their results.
   /// - Parameter node: nil for all.
   /// - Throws: `.interrupted`

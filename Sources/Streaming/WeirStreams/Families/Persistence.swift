@@ -57,6 +57,7 @@ extension StreamCatalog {
       try TableTransaction.requireNoStrictOne(toChange: "the files of a stream table")
       let (table, board) = (try streamTable(call), try PersistenceBoard.of(call.session))
       try table.require(.delete)
+      try call.session.site.services.willRemoveFiles()
       if table.sink is TablePersistence {
         try board.clear(table)
       } else {

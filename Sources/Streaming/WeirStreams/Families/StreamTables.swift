@@ -18,6 +18,7 @@ extension StreamCatalog {
       let (name, board) = (try call.string(0), try PersistenceBoard.of(call.session))
       for access in [TableAccess.read, .drop] { try call.session.shared.require(access, to: name) }
       if try call.session.catalog.graphs?.dropTable(name, call.session) == true { return .missing }
+      try call.session.site.services.willRemoveFiles()
       if let replicator = call.session.shared.value(name)?.table?.replicator {
         guard try !call.bool(1, default: false) else {
           throw KernelError.value("`force` is not supported for the HA stream table \(name). RefId: S03024")

@@ -136,9 +136,11 @@ extension PipelineJournal {
 
   /// As `settle`, but a failure of the disk only keeps the offset back. The scheduler of retries reports it.
   /// - Throws: `.interrupted`
-  func settleIfPossible() throws {
-    guard state.withLock({ !$0.receipts.isEmpty }) else { return }
-    do { try settle() } catch  where FailureClass(of: error) != .stop(.interruption) {}
+  func settleIfPossible(syncsOffset: Bool = false) throws {
+    do {
+      if state.withLock({ !$0.receipts.isEmpty }) { try settle() }
+      if syncsOffset { try writing.withLock { try syncCheckpoint?() } }
+    } catch  where FailureClass(of: error) != .stop(.interruption) {}
   }
 
   /// Lets the results that wait go to their tables, and ends the use of the files.

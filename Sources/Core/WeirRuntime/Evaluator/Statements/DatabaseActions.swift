@@ -179,6 +179,7 @@ final class DropStoredAction: CatalogAction {
   }
 
   override func carryOut(_ frame: Frame, _ databases: DatabaseCatalog) throws {
+    try frame.session.site.services.willRemoveFiles()
     for (name, table) in names {
       let directory = try name.directory(frame.session)
       if ifExists, table != nil, try !databases.exists(directory) { continue }
