@@ -25,10 +25,13 @@ package struct ExecutionState {
   private let flag: UnsafeMutablePointer<Atomic<Bool>>
   private let attention: UnsafeMutablePointer<Atomic<Bool>>
   /// Set by `SessionContext.withoutUserFunctions`.
-  var refusesUserFunctions = false { didSet { watchesCalls = refusesUserFunctions || isProbed } }
+  var refusesUserFunctions = false { didSet { watchesCalls = needsEachCall || placesCalls } }
   /// Whether statements run with the probes of a tool.
-  var isProbed = false { didSet { watchesCalls = refusesUserFunctions || isProbed } }
-  /// Either of the two, so that an ordinary call tests one flag.
+  var isProbed = false { didSet { watchesCalls = needsEachCall || placesCalls } }
+  var needsEachCall: Bool { refusesUserFunctions || isProbed }
+  /// Whether the running statement has a `ScriptPlace`, which the functions that it calls continue.
+  var placesCalls: Bool = false { didSet { watchesCalls = needsEachCall || placesCalls } }
+  /// Any of the three, so that an ordinary call tests one flag.
   private(set) var watchesCalls = false
   /// The stack of the task that runs the session; nil without the profiler.
   var samples: UnsafeMutablePointer<SampleStack>?

@@ -1,4 +1,5 @@
 import Synchronization
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -15,6 +16,7 @@ package final class FunctionCode {
       resultReference = only.map { .passUnretained($0.node) }
       probedReference.store(nil, ordering: .releasing)
       typed.reset()
+      placed.withLock { $0 = nil }
     }
   }
   let typed = TypedFunction()
@@ -30,6 +32,8 @@ package final class FunctionCode {
   let probedReference = Atomic<Unmanaged<ProbeBlock>?>(nil)
   /// Keeps that block, and those of earlier bodies, which may still be running.
   var probedBodies: [ProbeBlock] = []
+  /// `body` with the places of its writes; nil until a pipeline asks for it.
+  let placed: Mutex<PlacedBody?> = Mutex(nil)
   /// The default value of each parameter; nil for none.
   package var defaults: [ConstantNode?] = [] {
     didSet { hasOptionalParameters = !defaults.isEmpty }
@@ -161,9 +165,27 @@ package final class ScriptFunction: Function, @unchecked Sendable {
     return exchange(frame.locals + returnSlot, .missing)
   }
 
-  /// Refuses the call, or runs the body with probes.
+  /// Runs the body within a statement that has a place.
+  @inline(never)
+  private func runPlaced(_ frame: Frame, isComplete: Bool) throws -> Cell {
+    let state: UnsafeMutablePointer<ExecutionState> = frame.state
+    let statement: ScriptPlace? = ScriptPlace.current.value
+    guard statement?.isStatement == true, !state.pointee.needsEachCall, let body = code.placedBody else {
+      return try state.running(at: statement?.unordered) { try run(frame, isComplete: isComplete) }
+    }
+    try prepare(frame, isComplete: isComplete)
+    do {
+      guard case .returned = try state.running(at: statement?.nextCall(), { try body.run(frame) }) else {
+        return .nothing
+      }
+    } catch { throw leavingProbed(error, frame) }
+    return exchange(frame.locals + returnSlot, .missing)
+  }
+
+  /// Refuses the call, or runs the body with places or probes.
   @inline(never)
   private func runWatched(_ frame: Frame, isComplete: Bool) throws -> Cell {
+    if frame.state.pointee.placesCalls { return try runPlaced(frame, isComplete: isComplete) }
     // The rare steps are calls, so that this function saves few registers.
     let isReady = isComplete && captures == nil && !frame.state.pointee.refusesUserFunctions
     let body =

@@ -1,4 +1,5 @@
 import WeirSyntax
+import WeirStorage
 import WeirTables
 
 /// The higher-order functions. The built-ins `each`, `moving`, … and the templates `:E`, `:P`, … call these.
@@ -28,9 +29,14 @@ package enum HigherOrder {
     } else {
       let slab = ArgumentSlab(count: count)
       let sources = ChildList(all)
+      let loop: ScriptPlace? = session.placeOfCalls(of: function)
       for place in 0..<places {
         for index in 0..<count { try sources[index].put(place, into: slab.cells + index) }
-        try results.add(try session.call(function, slab.cells, count: count))
+        guard let turn = loop?.statement(before: places - 1 - place) else {
+          try results.add(try session.call(function, slab.cells, count: count))
+          continue
+        }
+        try results.add(try session.state.running(at: turn) { try session.call(function, slab.cells, count: count) })
       }
     }
     if let dictionary = all[0].dictionary { return try like(dictionary, try results.finish()) }

@@ -35,7 +35,7 @@ package final class InlinedCalls {
 
   /// Tools, privileges and strict checks need each call, and so does a warning that counts lost values.
   private static func areAllowed(in session: SessionContext) -> Bool {
-    Shortcut.inlining.isOn && !session.state.pointee.watchesCalls && !session.failsOnWarnings && !session.isPortable
+    Shortcut.inlining.isOn && !session.state.pointee.needsEachCall && !session.failsOnWarnings && !session.isPortable
       && !session.givenWarnings.hasLosses.load(ordering: .relaxed)
   }
 

@@ -158,17 +158,3 @@ final class TopLevelProbe: Action {
 
   override func run(_ frame: Frame) throws -> Completion { try Unmanaged.passUnretained(block).enter(frame, nil) }
 }
-
-/// The body of a function with its probes, inside the change of rights of the original body.
-final class GuardedProbe: Action {
-  private let block: ProbeBlock
-  private let guarding: any GuardingAction
-
-  init(_ block: ProbeBlock, in guarding: any GuardingAction) {
-    self.block = block
-    self.guarding = guarding
-    super.init(span: block.span)
-  }
-
-  override func run(_ frame: Frame) throws -> Completion { try guarding.run(block, frame) }
-}

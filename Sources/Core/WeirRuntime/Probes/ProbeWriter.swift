@@ -20,7 +20,7 @@ struct ProbeWriter {
       // The change of rights is no statement, so the tools do not get its point.
       let point = ProbePoint(
         body.members.first?.point.number ?? 0, line: 0, in: source, function: function, entryLine: nil)
-      let member = ProbeBlock.Member(action: GuardedProbe(body, in: guarding), point: point, beginsLine: false)
+      let member = ProbeBlock.Member(action: GuardedCopy(body, in: guarding), point: point, beginsLine: false)
       return ProbeBlock([member], in: source, for: probes, span: action.span)
     }
     var members: [ProbeBlock.Member] = []

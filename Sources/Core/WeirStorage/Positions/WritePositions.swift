@@ -6,12 +6,29 @@ package struct WritePosition: Sendable, Equatable {
   fileprivate let writer: UInt64
   package let round: Int
   fileprivate var ordinal: Int
+  fileprivate var place: [UInt32] = []
+  fileprivate var editCounts: SIMD2<UInt32> = .zero
   fileprivate var checksums: Set<UInt32> = []
 
   /// Whether the table has this change.
   package func covers(_ mark: WriteMark) -> Bool {
     guard round == mark.round, ordinal != .max else { return round >= mark.round }
-    return mark.checksum.map(checksums.contains) ?? (mark.ordinal <= ordinal)
+    let hasPlace: Bool = !mark.place.isEmpty && !place.lexicographicallyPrecedes(mark.place)
+    return switch mark.identity {
+    case .order: mark.ordinal <= ordinal || hasPlace
+    case .place: hasPlace
+    case .rows(let checksum): checksums.contains(checksum)
+    case .edit: all(mark.editCounts .<= editCounts)
+    }
+  }
+
+  /// Adds the changes of another position in the same round.
+  fileprivate mutating func formUnion(_ other: WritePosition) {
+    ordinal = max(ordinal, other.ordinal)
+    guard ordinal != .max else { return self = WritePosition(writer: writer, round: round, ordinal: .max) }
+    if place.lexicographicallyPrecedes(other.place) { place = other.place }
+    editCounts = pointwiseMax(editCounts, other.editCounts)
+    checksums.formUnion(other.checksums)
   }
 }
 
@@ -35,6 +52,8 @@ package struct WritePositions: Sendable, Equatable {
   package static let mark: FormatMark = "weirpos1"
   /// Each fresh start of a pipeline is a new writer, so the one that has not written for longest is forgotten.
   private static let writersMax: Int = 4096
+  /// Set in the stored number of checksums if a place and the edit counts follow them.
+  private static let placeFlag: UInt32 = 1 << 31
 
   /// The latest writer comes last.
   private var all: [WritePosition] = []
@@ -49,7 +68,11 @@ package struct WritePositions: Sendable, Equatable {
 
   package mutating func add(_ mark: WriteMark) {
     var position: WritePosition = WritePosition(writer: mark.writer, round: mark.round, ordinal: mark.ordinal)
-    if let checksum = mark.checksum { position.checksums = [checksum] }
+    if mark.ordinal != .max {
+      position.place = mark.place
+      position.editCounts = mark.editCounts
+      if case .rows(let checksum) = mark.identity { position.checksums = [checksum] }
+    }
     add(position)
   }
 
@@ -61,8 +84,7 @@ package struct WritePositions: Sendable, Equatable {
     if position.round < new.round {
       position = new
     } else if position.round == new.round {
-      position.ordinal = max(position.ordinal, new.ordinal)
-      if position.ordinal == .max { position.checksums = [] } else { position.checksums.formUnion(new.checksums) }
+      position.formUnion(new)
     }
     all.append(position)
     if all.count > Self.writersMax { all.removeFirst() }
@@ -77,8 +99,10 @@ package struct WritePositions: Sendable, Equatable {
       encoder.add(position.writer)
       encoder.add(Int64(position.round))
       encoder.add(Int64(position.ordinal))
-      encoder.add(UInt32(position.checksums.count))
+      let hasPlace: Bool = !position.place.isEmpty || position.editCounts != .zero
+      encoder.add(UInt32(position.checksums.count) | (hasPlace ? Self.placeFlag : 0))
       for checksum in position.checksums.sorted() { encoder.add(checksum) }
+      if hasPlace { encoder.add(place: position.place, position.editCounts) }
     }
   }
 
@@ -97,7 +121,9 @@ package struct WritePositions: Sendable, Equatable {
       let writer: UInt64 = try decoder.number()
       let round: Int = try decoder.count()
       var position: WritePosition = WritePosition(writer: writer, round: round, ordinal: try decoder.count())
-      for _ in 0..<(try decoder.number(UInt32.self)) { position.checksums.insert(try decoder.number()) }
+      let count: UInt32 = try decoder.number()
+      for _ in 0..<count & ~Self.placeFlag { position.checksums.insert(try decoder.number()) }
+      if count & Self.placeFlag != 0 { try decoder.read(place: &position.place, &position.editCounts) }
       all.append(position)
     }
   }
@@ -113,14 +139,43 @@ extension WriteMark {
     encoder.add(writer)
     encoder.add(Int64(round))
     encoder.add(Int64(ordinal))
-    encoder.add(checksum.map { Int64($0) } ?? -1)
+    guard identity != .order || !place.isEmpty else { return encoder.add(Int64(-1)) }
+    switch identity {
+    case .order: encoder.add(Int64(1) << 32)
+    case .place: encoder.add(Int64(2) << 32)
+    case .edit: encoder.add(Int64(3) << 32)
+    case .rows(let checksum): encoder.add(Int64(4) << 32 | Int64(checksum))
+    }
+    encoder.add(place: place, editCounts)
   }
 
   /// - Throws: `.io`
   package init(from decoder: inout ByteDecoder) throws {
     let writer: UInt64 = try decoder.number()
     let round: Int = try decoder.count()
-    let ordinal: Int = try decoder.count()
-    self.init(writer: writer, round: round, ordinal: ordinal, checksum: UInt32(exactly: try decoder.number(Int64.self)))
+    self.init(writer: writer, round: round, ordinal: try decoder.count())
+    let word: Int64 = try decoder.number()
+    switch word >> 32 {
+    case -1, 1: identity = .order
+    case 2: identity = .place
+    case 3: identity = .edit
+    case 0, 4: identity = .rows(UInt32(truncatingIfNeeded: word))
+    default: throw decoder.next.newer("an unknown kind of mark")
+    }
+    if word >> 32 > 0 { try decoder.read(place: &place, &editCounts) }
+  }
+}
+
+extension ByteEncoder {
+  fileprivate mutating func add(place: [UInt32], _ editCounts: SIMD2<UInt32>) {
+    add(UInt32(place.count))
+    for number in place + [editCounts.x, editCounts.y] { add(number) }
+  }
+}
+
+extension ByteDecoder {
+  fileprivate mutating func read(place: inout [UInt32], _ editCounts: inout SIMD2<UInt32>) throws {
+    for _ in 0..<(try number(UInt32.self)) { place.append(try number()) }
+    editCounts = SIMD2(try number(), try number())
   }
 }

@@ -39,8 +39,10 @@ package final class WriteRound: @unchecked Sendable {
   package enum Durability { case atCommit, afterQueue }
 
   private struct Changes {
-    /// The number of changes with rows.
+    /// The number of changes that have rows or a place.
     var count: Int = 0
+    var place: [UInt32] = []
+    var editCounts: SIMD2<UInt32> = .zero
     /// The number of changes with each checksum.
     var occurrences: [UInt32: UInt32] = [:]
   }
@@ -67,22 +69,21 @@ package final class WriteRound: @unchecked Sendable {
   package let hasChanges: Atomic<Bool> = Atomic(false)
   /// Whether a script makes the changes, and so may look at the tables first.
   private let runsScript: Bool
-  /// The number of input rows of a round that is repeated; nil for any other.
-  private let rowCount: Int?
+  /// The number of functions that the pipeline has called with a `ScriptPlace`.
+  let callCount: Atomic<UInt32> = Atomic(0)
   private let notes: [UInt64: [UInt8]]
   private let state: Mutex<State> = Mutex(State())
 
   /// - Parameter notes: those of the earlier run.
   package init(
     _ number: Int, of writer: UInt64, in journal: (any RoundJournal)?, runsScript: Bool = true,
-    history: History = .none, rowCount: Int? = nil, notes: [UInt64: [UInt8]] = [:]
+    history: History = .none, notes: [UInt64: [UInt8]] = [:]
   ) {
     self.number = number
     self.writer = writer
     self.journal = journal
     self.runsScript = runsScript
     self.history = history
-    self.rowCount = rowCount
     self.notes = notes
     given = nil
   }
@@ -95,7 +96,6 @@ package final class WriteRound: @unchecked Sendable {
     journal = round?.journal
     runsScript = false
     history = round?.history ?? .none
-    rowCount = nil
     notes = [:]
     given = (mark, journal?.lastEntry ?? 0)
   }
@@ -136,22 +136,40 @@ package final class WriteRound: @unchecked Sendable {
     if let given { return given.mark }
     hasChanges.store(true, ordering: .relaxed)
     // Such a table has all changes of a finished round, so their order identifies them.
-    let needsChecksum: Bool = runsScript && (history != .finished || durability == .afterQueue)
-    let columns: [Vector]? = runsScript ? rows() : []
-    // Updates have a checksum, and deletes another, so that none passes for a change that the script leaves out.
-    let sum: UInt32? = needsChecksum ? Self.checksum(of: columns ?? []) &+ (deletes ? 1 : 0) : nil
-    // A script that has a result for each row has left nothing out, although its values may come from the table.
-    let isWhole: Bool = rowCount != nil && columns?.first?.count == rowCount
+    let isOrdered: Bool = !runsScript || history == .finished && durability == .atCommit
     let key: ObjectIdentifier = ObjectIdentifier(table)
+    let place: [UInt32]? = nextPlace(in: key)
+    let columns: [Vector]? = runsScript && place == nil ? rows() : []
+    let sum: UInt32 = isOrdered ? 0 : Self.checksum(of: columns ?? [])
     return state.withLock { own in
-      own.changes[key, default: Changes()].count += columns == nil ? 0 : 1
-      var mark: WriteMark = WriteMark(writer: writer, round: number, ordinal: own.changes[key]?.count ?? 1)
-      guard let sum else { return mark }
-      own.changes[key]?.occurrences[sum, default: 0] += 1
-      guard !isWhole || mark.ordinal > 1 else { return mark }
-      mark.checksum = sum &+ (own.changes[key]?.occurrences[sum] ?? 0) &* 0x9E37_79B9
+      var changes: Changes = own.changes.removeValue(forKey: key) ?? Changes()
+      defer { own.changes[key] = changes }
+      if columns == nil { changes.editCounts[deletes ? 1 : 0] += 1 } else { changes.count += 1 }
+      var mark: WriteMark = WriteMark(writer: writer, round: number, ordinal: changes.count)
+      if let place { changes.place = place }
+      if place != nil || !isOrdered { mark.place = changes.place }
+      guard !isOrdered else { return mark }
+      mark.editCounts = changes.editCounts
+      if place != nil {
+        mark.identity = .place
+      } else if columns == nil {
+        mark.identity = .edit
+      } else {
+        // Rows that follow a further delete are new, because that delete may have removed the stored ones.
+        let salted: UInt32 = sum &+ changes.editCounts[1] &* 0x85EB_CA6B
+        changes.occurrences[salted, default: 0] += 1
+        mark.identity = .rows(salted &+ changes.occurrences[salted, default: 0] &* 0x9E37_79B9)
+      }
       return mark
     }
+  }
+
+  /// Returns the place of the task's next change of a table; nil outside of a statement with a place.
+  private func nextPlace(in table: ObjectIdentifier) -> [UInt32]? {
+    guard let statement = ScriptPlace.current.value, statement.isStatement, statement.round === self else { return nil }
+    let place: [UInt32] = statement.nextPart()
+    // A thread of `peach` may have led to a later call of the pipeline. The table would skip this change after it.
+    return state.withLock { $0.changes[table]?.place.lexicographicallyPrecedes(place) == false } ? nil : place
   }
 
   /// Whether a table has a change from an earlier run. No position keeps a new round out.

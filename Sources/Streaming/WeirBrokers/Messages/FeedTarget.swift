@@ -197,7 +197,10 @@ final class FeedTarget {
   ///   - parsed: has the names that `bind` has given.
   ///   - inUTC: the indices of the columns whose times are in UTC.
   func append(_ parsed: TableSnapshot, inUTC: [Int]) throws {
-    if let function { return _ = try FunctionCall.apply(function, session, .table(Table(parsed))) }
+    if let function {
+      _ = try session.placingWrites(of: function) { try FunctionCall.apply(function, session, .table(Table(parsed))) }
+      return
+    }
     guard parsed.rowCount > 0, let rows else { return }
     if let instants {
       try instants.append(parsed, inUTC: inUTC)

@@ -278,7 +278,7 @@ final class MessageWriter: @unchecked Sendable {
       let misfits: Misfits? = target.isAtomic && (only == nil || parsed.rows?.rowCount == 1) ? nil : Misfits()
       do {
         try session.enterFromOutside {
-          try inRound(of: numbers, from: source, rowCount: parsed.rows?.rowCount ?? 1, isRepeated: isRepeated) {
+          try inRound(of: numbers, from: source, isRepeated: isRepeated) {
             if let misfits { try misfits.collecting { try deliver(parsed, only) } } else { try deliver(parsed, only) }
           }
         }
@@ -308,26 +308,27 @@ final class MessageWriter: @unchecked Sendable {
     if let rows = parsed.rows { return try target.append(rows, inUTC: parsed.utcColumns) }
     guard let function = target.function, let only else { return }
     let text: String = try batch.withPayload(only) { ForeignBytes.text($0) }
-    _ = try FunctionCall.apply(function, session, .string(batch.topic(only)), .string(text))
+    _ = try session.placingWrites(of: function) {
+      try FunctionCall.apply(function, session, .string(batch.topic(only)), .string(text))
+    }
   }
 
   /// Runs a write in a round, so that tables skip the changes that they have from an earlier attempt or run.
   private func inRound(
-    of numbers: Range<Int64>, from source: MessageSource, rowCount: Int, isRepeated: Bool, _ write: () throws -> Void
+    of numbers: Range<Int64>, from source: MessageSource, isRepeated: Bool, _ write: () throws -> Void
   ) throws {
     let end: Int = Int(numbers.upperBound)
     var round: WriteRound?
     if let journal = source.progress.journal {
       let isPassing: (any Error) -> Bool = { [target] in target.isPassing(ScriptError($0, at: .none)) }
-      return try journal.run(
-        Int(numbers.lowerBound)..<end, rowCount: rowCount, in: session, isPassing: isPassing, write)
+      return try journal.run(Int(numbers.lowerBound)..<end, in: session, isPassing: isPassing, write)
     } else if target.isAtomic {
       let isMarked: Bool = target.isReplicated || source.isLog && target.isStored
       if isMarked { round = WriteRound(writing: WriteMark(writer: source.writer, round: end, ordinal: .max)) }
     } else if parser?.takesBatches != true || source === store.source {
       round = WriteRound(
         end, of: source.writer, in: nil, runsScript: target.function != nil,
-        history: source.isLog || isRepeated ? .begun : .none, rowCount: rowCount)
+        history: source.isLog || isRepeated ? .begun : .none)
     }
     try WriteRound.acting(in: round, write)
   }

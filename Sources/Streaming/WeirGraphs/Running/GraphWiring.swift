@@ -319,6 +319,7 @@ final class GraphWiring {
     let output: EmbeddedValue? = step.method.role == .sink ? nil : try output(of: index, copy: copy)
     let function: ScriptStep = try ScriptStep(name, plan.values[index], run.variables, in: session)
     function.isResultUsed = output != nil
+    function.isCopy = copy != nil
     if !run.variables.isEmpty { function.undo = VariableUndo(run.variables) }
     if plan.values[index]["outputColumns"] == nil { function.resultNames = plan.shapes[index]?.names ?? [] }
     if output != nil {
@@ -373,7 +374,7 @@ final class GraphWiring {
     func call() throws {
       own.seedForRound()
       _ = try GraphVariables.current.withValue(variables) {
-        try own.enterFromOutside { try own.apply(function, arguments) }
+        try own.placingWrites(of: function) { try own.enterFromOutside { try own.apply(function, arguments) } }
       }
     }
     // Only through the variables can the function change what the graph computes.

@@ -7,7 +7,7 @@ import WeirTables
 /// engine the same batches again, so that tables can skip the changes that they have. One task uses it at a time.
 ///
 ///     let end: Int = journal.endOfBatch(at: first) ?? available
-///     try journal.run(first..<end, rowCount: rows.rowCount) { try handle(rows) }
+///     try journal.run(first..<end) { try handle(rows) }
 ///     try journal.settle()
 package final class BatchJournal {
   private let journal: PipelineJournal
@@ -43,20 +43,18 @@ package final class BatchJournal {
   /// Runs `body` as the round of a batch.
   /// - Parameter isPassing: whether an error of `body` leaves the round to another attempt.
   package func run(
-    _ offsets: Range<Int>, rowCount: Int, in session: SessionContext, isPassing: (any Error) -> Bool,
-    _ body: () throws -> Void
+    _ offsets: Range<Int>, in session: SessionContext, isPassing: (any Error) -> Bool, _ body: () throws -> Void
   ) throws {
     let round: WriteRound
     if let earlier = unfinished.take(), earlier.offsets == offsets {
-      round = WriteRound(
-        earlier.number, of: journal.id, in: journal, runsScript: runsScript, history: .begun, rowCount: rowCount)
+      round = WriteRound(earlier.number, of: journal.id, in: journal, runsScript: runsScript, history: .begun)
     } else if endOfBatch(at: offsets.lowerBound) == nil {
       round = journal.begin(rows: offsets, of: writer, runsScript: runsScript) { _ in [] }
     } else if let next = journal.recorded.first, next.start.offsets.overlaps(offsets) {
       journal.recorded.removeFirst()
       round = WriteRound(
         next.start.round, of: journal.id, in: journal, runsScript: runsScript,
-        history: next.start.isFinished ? .finished : .begun, rowCount: rowCount, notes: next.notes)
+        history: next.start.isFinished ? .finished : .begun, notes: next.notes)
     } else {
       // These messages have had no results. The position of a new round would make tables skip the recorded ones.
       return try body()

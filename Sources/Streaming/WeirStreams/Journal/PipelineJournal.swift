@@ -173,7 +173,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     state.withLock { $0.reach = isOfSubscription ? start.offsets.upperBound - 1 : start.round }
     return WriteRound(
       start.round, of: id, in: self, runsScript: runsScript, history: start.isFinished ? .finished : .begun,
-      rowCount: start.kind == .rows ? start.offsets.count : nil, notes: round.notes)
+      notes: round.notes)
   }
 
   /// - Parameter isComplete: whether a replay would make no further change.

@@ -244,9 +244,11 @@ final class HandlerRunner: @unchecked Sendable {
       }
       defer { session.batch = nil }
       session.seedForRound()
-      do { _ = try session.callFromOutside(function, slab.cells, count: slab.count) } catch {
-        throw session.reportingFailure(error)
-      }
+      do {
+        _ = try session.placingWrites(of: function) {
+          try session.callFromOutside(function, slab.cells, count: slab.count)
+        }
+      } catch { throw session.reportingFailure(error) }
     }
   }
 

@@ -117,13 +117,20 @@ final class ForAction: Action {
       cursors.pointee = cursor
       return try program._withUnsafeGuaranteedRef { try $0.run(frame) }
     }
+    return try turns(&cursor, frame) { _ in try body.run(frame) }
+  }
+
+  /// Runs the turns by nodes, and ends the cursor.
+  /// - Parameter body: gets the number of later turns.
+  @inline(__always)
+  func turns(_ cursor: inout LoopCursor, _ frame: Frame, _ body: (UInt64) throws -> Completion) throws -> Completion {
     defer { cursor.end() }
     do {
       while cursor.remaining > 0 {
         try frame.state.pointee.checkTurn()
         let value = try cursor.next()
         replace(variable.cell(frame), value)
-        switch try body.run(frame) {
+        switch try body(cursor.remaining) {
         case .normal, .continued: break
         case .broken: return .normal
         case .returned: return .returned

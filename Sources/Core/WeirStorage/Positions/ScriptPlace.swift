@@ -1,0 +1,52 @@
+import Synchronization
+import WeirHost
+
+/// How far a function of a script has come in a round: its statement, and the calls and turns of loops around that.
+///
+///     let call: ScriptPlace = ScriptPlace.root(in: round)
+///     try ScriptPlace.current.withValue(call.statement(before: 0)) { try append() }
+///
+/// Paths ascend in lexicographic order while the round runs. A table that has the change of one place thus has those of
+/// all earlier places, whatever values a replay computes for them. Statements and turns are counted from the end, so
+/// they keep their places when a replay leaves out the work that it finds done.
+package final class ScriptPlace: Sendable {
+  package static let current: TaskLocal<ScriptPlace> = TaskLocal<ScriptPlace>()
+
+  let round: WriteRound
+  /// Whether changes and calls get places within it. Otherwise it only encloses statements.
+  package let isStatement: Bool
+  private let path: [UInt32]
+  private let partCount: Atomic<UInt32> = Atomic(0)
+
+  private init(_ path: [UInt32], in round: WriteRound, isStatement: Bool) {
+    self.path = path
+    self.round = round
+    self.isStatement = isStatement
+  }
+
+  /// Returns the place from which a pipeline calls a function; nil within a function that has no place.
+  package static func root(in round: WriteRound) -> ScriptPlace? {
+    if let outer = current.value, outer.round === round { return outer.isStatement ? outer : nil }
+    return ScriptPlace([round.callCount.wrappingAdd(1, ordering: .relaxed).newValue], in: round, isStatement: true)
+  }
+
+  /// - Parameter count: the most statements that may write after it, or the number of later turns.
+  package func statement(before count: Int) -> ScriptPlace {
+    ScriptPlace(path + [Self.step(count)], in: round, isStatement: true)
+  }
+
+  /// Returns the place of one turn of the loop that is this statement.
+  package func turn(before count: Int) -> ScriptPlace {
+    ScriptPlace(path + [Self.step(count)], in: round, isStatement: false)
+  }
+
+  /// Returns the place of the next call in this statement.
+  package func nextCall() -> ScriptPlace { ScriptPlace(nextPart(), in: round, isStatement: false) }
+
+  /// The place for code in this statement whose changes have no fixed order.
+  package var unordered: ScriptPlace { ScriptPlace(path, in: round, isStatement: false) }
+
+  func nextPart() -> [UInt32] { path + [partCount.wrappingAdd(1, ordering: .relaxed).newValue] }
+
+  private static func step(_ laterCount: Int) -> UInt32 { .max - UInt32(clamping: laterCount) }
+}
