@@ -23,6 +23,7 @@ DEFINITIONS = """def batch(id, v) {
   return table(id % 4 / 3 as part, id, id / 8 as k, id % 100 + v as v, symbol("s" + id % 5) as s, "n" + id % 50 as note,
     lists)
 }
+def totals(r) { return string(r.n[0]) + " " + nullFill(r.v[0], 0) }
 def digest(r) {
   if (size(r) == 0) return "0 0"
   cells = r.id + 3 * r.k + 5 * r.v + 7 * strlen(r.s) + 11 * strlen(r.note) + rowSum(r.lists)
@@ -151,10 +152,14 @@ class History:
         condition, matches = self.pick_condition()
         ids = [row.id for row in self.rows]
         self.expected += [digest([*filter(matches, self.rows)]), f"{len(ids)} {min(ids)} {max(ids)}", digest(self.rows)]
+        matched = [row.v for row in self.rows if matches(row)]
+        self.expected += [f"{len(ids)} {sum(row.v for row in self.rows)}", f"{len(matched)} {sum(matched)}"]
         return f"""
             digest(select * from t where {condition})
             concat(long([exec count(*) from t, exec min(id) from t, exec max(id) from t]), " ")
             digest(select * from t)
+            totals(select count(*) as n, sum(v) as v from t)
+            totals(select count(*) as n, sum(v) as v from t where {condition})
         """
 
 

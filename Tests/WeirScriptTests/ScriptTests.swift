@@ -89,7 +89,8 @@ struct ScriptFile: Sendable, CustomTestStringConvertible {
   /// The scripts whose large inputs take half the time of all scripts on the unoptimised build.
   private static let large: Set<String> = [
     "concurrency/cancelled_query_takes_rows_from_a_subscriber.dos", "data/many_rows.dos",
-    "databases/block_statistics.dos", "databases/long_columns_of_many_partitions.dos", "databases/packed_columns.dos",
+    "databases/block_statistics.dos", "databases/long_columns_of_many_partitions.dos", "databases/marked_rows.dos",
+    "databases/packed_columns.dos",
     "files/cells_beyond_the_sample.dos", "files/save_text_changes_only_its_file.dos", "language/long_chains.dos",
     "operators/fused_functions.dos", "series/script_functions.dos", "tables/partitions_merged.dos",
     "text/strings_in_long_columns.dos", "windows/large_panels.dos", "windows/long_columns_equal_their_batches.dos",

@@ -13,6 +13,8 @@ package final class QueryExecution {
   package private(set) lazy var binder = QueryBinder(session: frame.session, scope: plan.scope, columns: plan.columns)
   /// The rows that the conditions have left so far.
   var rows: SelectedRows
+  /// The rows that exist, in a `MaskedScan`. The first call of `mask(of:)` takes it.
+  var firstMask: RowMask?
   /// The reason why the planner has not moved the conditions.
   var obstacle: String?
   /// Nil unless the rows are one part of the source.
@@ -125,7 +127,9 @@ package final class QueryExecution {
     case .scan(let reason):
       session.access?.rowsScanned += rows.rowCount
       if !statement.conditions.isEmpty { session.profile?.note("scan" + (reason.map { ": \($0.rawValue)" } ?? "")) }
-      try filter(plan.conditions)
+      guard !plan.conditions.isEmpty, let scan = try MaskedScan(self) else { return try filter(plan.conditions) }
+      session.profile?.note("scan, with a mask of deleted rows")
+      if let positions = try scan.selectedRows() { rows.keep(positions) }
     }
   }
 
@@ -141,7 +145,7 @@ package final class QueryExecution {
   /// may see the others too, and what it says of them does not count.
   /// - Returns: what is left of `rows`, from which conditions may have taken some already.
   func mask(of conditions: [PlannedExpression]) throws -> RowMask {
-    var mask = RowMask(rowCount: rows.rowCount, session.host.threads)
+    var mask = firstMask.take() ?? RowMask(rowCount: rows.rowCount, session.host.threads)
     var (pending, postponed) = (conditions[...], conditions[..<0])
     while case let isFirstTry = !pending.isEmpty, let condition = pending.popFirst() ?? postponed.popFirst() {
       let bound = try condition.bound(self)

@@ -19,6 +19,20 @@ struct RowMask {
     counts = RowMask.pieces(rowCount, self.threads).map { $0.count }
   }
 
+  /// - Parameter rows: ascending.
+  init(rowCount: Int, without rows: [Int], _ threads: any Threads) throws {
+    self.init(rowCount: rowCount, threads)
+    let flags: FixedVector = try FixedVector(.bool, count: rowCount)
+    let target: UnsafeMutablePointer<Int8> = flags.pointer(Int8.self)
+    target.update(repeating: 1, count: rowCount)
+    for row in rows { target[row] = 0 }
+    counts = pieces.map { piece in
+      piece.count - rows.partitionPoint(where: { $0 < piece.upperBound })
+        + rows.partitionPoint(where: { $0 < piece.lowerBound })
+    }
+    self.flags = flags
+  }
+
   private static func pieces(_ rows: Int, _ threads: any Threads) -> [Range<Int>] {
     (0..<threads.parallelism).map { $0 * rows / threads.parallelism..<($0 + 1) * rows / threads.parallelism }
   }

@@ -247,7 +247,10 @@ struct SegmentExecution {
           try frame.session.attempt?.require(bytes: bytes / index * units.count)
         }
         let query = try filtered(pieces(of: unit))
-        guard try frame.session.step("aggregates of partitions", { try partial.add(query) }) else { return false }
+        let isAdded: Bool = try frame.session.step("aggregates of partitions") {
+          try query.addMaskedAggregates(merging, to: partial) || partial.add(query)
+        }
+        guard isAdded else { return false }
         WorkProgress.add(1)
       }
       return true

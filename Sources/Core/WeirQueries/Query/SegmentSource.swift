@@ -145,6 +145,8 @@ package struct SegmentRows: Sendable {
       && pieces.reduce(0) { $0 + $1.rows.rowCount } >= RowPieces.parallelRowsMin
   }
 
+  var hasMarkedRows: Bool { pieces.contains { $0.rows.hasMarkedRows } }
+
   /// Whether some piece can be read block by block.
   var hasBlocks: Bool { pieces.contains { $0.rows.blockCount > 0 } }
 
@@ -153,7 +155,7 @@ package struct SegmentRows: Sendable {
   package func column(_ index: Int, at positions: [Int], _ threads: any Threads = SerialThreads()) throws -> Vector? {
     let sparseRowsMax: Int = pieces.reduce(0) { $0 + $1.rows.sparseRowsMax }
     let areFew = positions.count * 64 <= rowCount && (sparseRowsMax > 0 || hasBlocks)
-    let pays: Bool = sparseRowsMax > 0 ? positions.count <= sparseRowsMax : readsInParallel
+    let pays: Bool = sparseRowsMax > 0 ? positions.count <= sparseRowsMax : readsInParallel || hasMarkedRows
     guard areFew || positions.count < rowCount && pays else { return nil }
     let ascend = positions.indices.dropFirst().allSatisfy { positions[$0 - 1] <= positions[$0] }
     guard ascend || areFew else { return nil }

@@ -189,22 +189,22 @@ extension Vector {
     return vector
   }
 
-  /// Some runs of the elements, one after the other; nil for a vector whose elements differ in their width.
-  func joining(_ runs: [Range<Int>]) throws -> Vector? {
+  /// A copy without some elements; nil for a vector whose elements differ in their width.
+  func without(_ deleted: DeletedRows) throws -> Vector? {
     if let symbols = self as? SymbolVector {
-      guard let codes = try symbols.codes.joining(runs) as? FixedVector else { return nil }
+      guard let codes = try symbols.codes.without(deleted) as? FixedVector else { return nil }
       return SymbolVector(codes: codes, dictionary: symbols.dictionary)
     }
     guard let all = self as? FixedVector else { return nil }
-    let joined: FixedVector = try FixedVector(type, count: runs.reduce(0) { $0 + $1.count }, scale: scale)
+    let rest: FixedVector = try FixedVector(type, count: count - deleted.rows.count, scale: scale)
     let width: Int = storage.width
-    var next: UnsafeMutableRawPointer = joined.raw
-    for run in runs {
-      next.copyMemory(from: all.raw + run.lowerBound * width, byteCount: run.count * width)
-      next += run.count * width
+    var start: Int = 0
+    for (passed, end) in (deleted.rows + [count]).enumerated() {
+      (rest.raw + (start - passed) * width).copyMemory(from: all.raw + start * width, byteCount: (end - start) * width)
+      start = end + 1
     }
     withExtendedLifetime(all) {}
-    return joined
+    return rest
   }
 
   /// The elements of a LONG vector. They are valid while the vector lives.

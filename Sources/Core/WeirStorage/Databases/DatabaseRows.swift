@@ -12,6 +12,8 @@ final class DatabaseRows: PartitionRows {
   private let superseded: SupersededRows?
   /// Whether the partition keeps the merged columns for later queries.
   private let sharesColumns: Bool
+  /// Whether the rows differ from the stored ones in their number or order.
+  private let isMerged: Bool
   private let columns = Mutex<[Int: Vector]>([:])
   /// For each row its index among the stored rows that are read; nil until it is needed.
   private let order = Mutex<Vector?>(nil)
@@ -36,13 +38,15 @@ final class DatabaseRows: PartitionRows {
 
   private init(
     _ partition: DatabasePartition, _ reader: SegmentReader, _ superseded: SupersededRows?, chosen: [[Range<Int>]?],
-    isOfQuery: Bool
+    isOfQuery: Bool, isStored: Bool = false
   ) {
     self.partition = partition
     self.reader = reader
     self.superseded = superseded
     self.chosen = chosen
     sharesColumns = isOfQuery && chosen.allSatisfy { $0 == nil }
+    isMerged =
+      !isStored && (superseded != nil || partition.segments.count > 1 && !reader.definition.sortColumns.isEmpty)
     var (stored, hidden) = (0, 0)
     for segment in chosen.indices {
       for range in chosen[segment] ?? [0..<partition.segments[segment].rowCount] {
@@ -67,7 +71,8 @@ final class DatabaseRows: PartitionRows {
 
   func column(_ index: Int) throws -> Vector {
     if let known = columns.withLock({ $0[index] }) { return known }
-    let column = try isMerged ? merged(index) : stored(index)
+    // Without deleted rows among the chosen ones, there is nothing to copy.
+    let column = try isMerged && !(rowCount == storedCount && onlySkipsRows) ? merged(index) : stored(index)
     // A query opens all its partitions at once, and must not hold their decoded blocks.
     if partition.segments.count == 1, column.isKeptByFile { return column }
     return columns.withLock { columns in
@@ -77,15 +82,12 @@ final class DatabaseRows: PartitionRows {
     }
   }
 
-  /// Whether the rows differ from the stored ones in their number or order.
-  private var isMerged: Bool { superseded != nil || partition.segments.count > 1 && !definition.sortColumns.isEmpty }
-
   /// The key of a merged column in the partition's `derived`. That of the order is empty.
   private func mergedKey(_ index: Int) -> [Int] { [definition.columns[index].number, 0] }
 
   private func merged(_ index: Int) throws -> Vector {
     func gather() throws -> Vector {
-      if let runs = try currentRuns(), let values = try stored(index).joining(runs) { return values }
+      if let deleted = deletedRows, let values = try stored(index).without(deleted) { return values }
       let order = try mergedOrder()
       return try withExtendedLifetime(order) { try stored(index).gather(order.positions, SerialThreads()) }
     }
@@ -107,12 +109,20 @@ final class DatabaseRows: PartitionRows {
     chosen.indices.map { chosen[$0] ?? [0..<partition.segments[$0].rowCount] }
   }
 
-  /// The rows as runs of the stored ones that are read, if they only skip deleted rows; otherwise nil.
-  private func currentRuns() throws -> [Range<Int>]? {
-    guard let superseded, superseded.keepsOrder, case let ranges = chosenRanges,
-      definition.sortColumns.isEmpty || ranges[0].reduce(0, { $0 + $1.count }) == storedCount
-    else { return nil }
-    return try superseded.runs(among: ranges)
+  /// Whether the rows are the stored ones that are read, in their order, without the deleted ones.
+  private var onlySkipsRows: Bool {
+    superseded?.keepsOrder == true
+      && (definition.sortColumns.isEmpty || chosenRanges[0].reduce(0) { $0 + $1.count } == storedCount)
+  }
+
+  /// Nil unless `onlySkipsRows`.
+  private var deletedRows: DeletedRows? { onlySkipsRows ? superseded?.rows(among: chosenRanges) : nil }
+
+  var hasMarkedRows: Bool { rowCount < storedCount && Shortcut.rowMasks.isOn && onlySkipsRows }
+
+  func withMarkedRows() -> (rows: any PartitionRows, deleted: DeletedRows) {
+    guard hasMarkedRows, let deleted = deletedRows else { return (self, DeletedRows()) }
+    return (DatabaseRows(partition, reader, nil, chosen: chosen, isOfQuery: false, isStored: true), deleted)
   }
 
   private func mergedOrder() throws -> Vector {
@@ -134,13 +144,7 @@ final class DatabaseRows: PartitionRows {
   /// The indices of some rows among the stored rows that are read.
   private func storedIndices(of positions: [Int]) throws -> [Int] {
     guard isMerged else { return positions }
-    if let runs = try currentRuns() {
-      let ends: [Int] = runs.reduce(into: []) { $0.append(($0.last ?? 0) + $1.count) }
-      return positions.map { row in
-        let run: Int = ends.partitionPoint(where: { $0 <= row })
-        return runs[run].upperBound - (ends[run] - row)
-      }
-    }
+    if let deleted = deletedRows { return deleted.stored(positions) }
     let order = try mergedOrder()
     let indices = order.positions
     return withExtendedLifetime(order) { positions.map { indices[$0] } }
@@ -252,13 +256,13 @@ extension DatabaseRows {
       let start = follows ? ranges[block.segment].removeLast().lowerBound : block.rows.lowerBound
       ranges[block.segment].append(start..<block.rows.upperBound)
     }
-    return DatabaseRows(partition, reader, superseded, chosen: ranges, isOfQuery: false)
+    return DatabaseRows(partition, reader, superseded, chosen: ranges, isOfQuery: false, isStored: !isMerged)
   }
 
   func column(_ index: Int, at positions: [Int]) throws -> Vector {
     if positions.count * 16 <= partition.rowCount, let strings = try strings(index, at: positions) { return strings }
     guard positions.count * 16 <= rowCount, !isLoaded(index), case let blocks = blocks, !blocks.isEmpty else {
-      return try column(index).gather(positions)
+      return try gathered(index, at: positions)
     }
     let rows = try storedIndices(of: positions)
     let ends = blocks.reduce(into: [Int]()) { $0.append(($0.last ?? 0) + $1.rows.count) }
@@ -266,12 +270,21 @@ extension DatabaseRows {
     var isRead = [Bool](repeating: false, count: blocks.count)
     for number in numbers { isRead[number] = true }
     let read = blocks.indices.filter { isRead[$0] }
-    guard read.count * 2 <= blocks.count else { return try column(index).gather(positions) }
+    guard read.count * 2 <= blocks.count else { return try gathered(index, at: positions) }
     // For each block the number of rows before it that are not read.
     var skipped = [0]
     for number in blocks.indices { skipped.append(skipped[number] + (isRead[number] ? 0 : blocks[number].rows.count)) }
     let values = try self.rows(of: read.map { blocks[$0] }).stored(index)
     return try values.gather(rows.indices.map { rows[$0] - skipped[numbers[$0]] })
+  }
+
+  /// Some rows of a whole column. Deleted rows are passed over, so that the column is not copied first.
+  private func gathered(_ index: Int, at positions: [Int]) throws -> Vector {
+    // The copy is shared with later queries, so it is worth making when the column is read again.
+    guard hasMarkedRows, !isLoaded(index),
+      !sharesColumns || !partition.derived.noteRequest([definition.columns[index].number, 1])
+    else { return try column(index).gather(positions) }
+    return try stored(index).gather(try storedIndices(of: positions))
   }
 
   /// A few rows of packed strings; nil for another column.

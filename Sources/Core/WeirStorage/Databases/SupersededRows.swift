@@ -89,11 +89,20 @@ struct SupersededRows: Sendable {
   /// Whether the current rows are in the order of their slots, because no delta replaces a row.
   var keepsOrder: Bool { segments.allSatisfy { $0.replacingCount == 0 } }
 
-  /// The runs of current rows among the chosen ones, as indices into the chosen rows.
-  func runs(among chosen: [[Range<Int>]]) throws -> [Range<Int>] {
-    var runs: [Range<Int>] = []
-    try forEachRun(in: chosen) { _, rows, first in if !rows.isEmpty { runs.append(first..<first + rows.count) } }
-    return runs
+  /// The superseded rows among the chosen ones, as indices into the chosen rows.
+  func rows(among chosen: [[Range<Int>]]) -> DeletedRows {
+    defer { withExtendedLifetime(superseded) {} }
+    var rows: [Int] = []
+    var count: Int = 0
+    for (segment, ranges) in chosen.enumerated() {
+      for range in ranges {
+        let first: Int = starts[segment] + range.lowerBound
+        let own: Range<Int> = superseded.rank(of: first)..<superseded.rank(of: first + range.count)
+        for position in superseded.positions[own] { rows.append(position - first + count) }
+        count += range.count
+      }
+    }
+    return DeletedRows(rows)
   }
 
   /// Calls `body` for each run of chosen rows that are not superseded, with the index of its first row among them.

@@ -122,8 +122,12 @@ package struct FilteredScan {
 
 extension ElementChain {
   /// The values of some rows of those from `start` on.
+  /// - Parameter rows: ascending, at least one.
   fileprivate func values(_ start: Int, _ rows: UnsafeBufferPointer<Int32>) throws -> Vector {
-    if case .values = step { return try values(.some(start: start, rows)) }
+    if case .values = step {
+      let isRun: Bool = Int(rows[rows.count - 1] - rows[0]) == rows.count - 1
+      return try values(isRun ? .range(start: start + Int(rows[0]), count: rows.count) : .some(start: start, rows))
+    }
     guard rows.count > ElementChain.blockRows else { return try values(.some(start: start, rows)) }
     let result = try FixedVector(type, count: rows.count)
     let width = result.storage.width

@@ -31,6 +31,8 @@ package enum Shortcut: Int, CaseIterable, Sendable {
   case keyLookups
   /// Partitions, blocks and time ranges that the conditions exclude are not read.
   case pruning
+  /// A scan masks the deleted rows of a partition, and does not copy the others.
+  case rowMasks
   /// Long vectors have their own kernels, many of which use threads.
   case largeKernels
   /// Queries and engines compute a single row as scalars, and small messages reuse their buffers.

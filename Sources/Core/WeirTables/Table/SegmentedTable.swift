@@ -121,6 +121,12 @@ package protocol PartitionRows: Sendable {
   /// The rows of some blocks, in the order that they have here.
   /// - Parameter blocks: ascending.
   func keeping(blocks: [Int]) -> any PartitionRows
+
+  /// Whether the stored columns have these rows in their order, and deleted rows between them. `column(_:)` has to copy
+  /// such a column.
+  var hasMarkedRows: Bool { get }
+  /// The stored rows, and the deleted ones among them.
+  func withMarkedRows() -> (rows: any PartitionRows, deleted: DeletedRows)
 }
 
 /// A table with a key, and a snapshot of it.
@@ -143,6 +149,8 @@ extension PartitionRows {
   package var blockCount: Int { 0 }
   package func blockRanges(of column: Int) throws -> [ClosedRange<Int64>?] { [] }
   package func keeping(blocks: [Int]) -> any PartitionRows { self }
+  package var hasMarkedRows: Bool { false }
+  package func withMarkedRows() -> (rows: any PartitionRows, deleted: DeletedRows) { (self, DeletedRows()) }
 }
 
 extension PartitionView {
