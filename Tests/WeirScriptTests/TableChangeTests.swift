@@ -195,7 +195,7 @@ private final class Judge: ChangeSink {
 
   static func commit(_ steps: [TableStep]) throws { for step in steps { try (step.table.sink as? Judge)?.judge() } }
 
-  func deferredChange(of table: Table, before: TableSnapshot) -> any DeferredChange { Deferred(judge: self) }
+  func deferredChange(of table: Table, before: Savepoint) -> any DeferredChange { Deferred(judge: self) }
 
   private final class Deferred: DeferredChange {
     private let judge: Judge

@@ -129,7 +129,9 @@ class SimulatedHistory(History):
         (self.directory / "history.dos").write_text("\n".join(lines) + "\n")
         (self.directory / "weir.cfg").write_text("maxBatchJobWorker=16\n")
         options = [*self.options, *["--config", "weir.cfg"] * (not self.has_cluster), f"--simulate={self.plan.seed}"]
-        output = self.weir(*options, "--json", "history.dos", environment={"WEIR_INTERLEAVE": "1"})
+        # In the eager mode, transactions have undo logs also for these small tables.
+        mode = {"WEIR_EXECUTION_MODE": "eager"} if self.plan.seed % 2 else {}
+        output = self.weir(*options, "--json", "history.dos", environment={"WEIR_INTERLEAVE": "1", **mode})
         journal = json.loads(output.splitlines()[-1])
         notes, first = {}, max((operation.end for operation in self.done), default=0) + 1
         rows = zip(*[column["data"] for column in journal.get("value", journal)["columns"]], strict=True)

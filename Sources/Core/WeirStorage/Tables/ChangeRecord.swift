@@ -7,7 +7,7 @@ struct ChangeRecord {
   struct Column {
     /// The place of the column.
     let place: Int
-    /// Ascending.
+    /// Different ones.
     let rows: [Int]
     /// As many.
     let values: Vector
@@ -33,6 +33,11 @@ struct ChangeRecord {
       }
     }
     self.columns = columns
+  }
+
+  init(_ patch: RowPatch) {
+    columns =
+      patch.rows.isEmpty ? [] : patch.columns.map { Column(place: $0.place, rows: patch.rows, values: $0.values) }
   }
 
   func encoded() throws -> [UInt8] {
@@ -67,19 +72,22 @@ struct ChangeRecord {
   }
 
   /// Writes the values where they belong.
+  /// - Parameter deleted: the rows that the columns have, and that the record does not count.
   /// - Throws: `.io` when the table has no such rows.
-  func apply(to columns: [Vector], at place: FilePlace) throws {
+  func apply(to columns: [Vector], with deleted: DeletedRows, at place: FilePlace) throws {
     for change in self.columns {
       guard change.place < columns.count else {
         throw place.damaged("it changes a column that the table does not have")
       }
       let column = columns[change.place]
       guard column.type == change.values.type, column.storage == change.values.storage,
-        column.scale == change.values.scale, change.rows.allSatisfy({ $0 < column.count })
+        column.scale == change.values.scale, change.rows.allSatisfy({ $0 < column.count - deleted.rows.count })
       else {
         throw place.damaged("its changes are not those of the table")
       }
-      for (index, row) in change.rows.enumerated() { try column.set(row, change.values.cell(at: index)) }
+      for (index, row) in deleted.stored(change.rows).enumerated() {
+        try column.set(row, change.values.cell(at: index))
+      }
     }
   }
 }

@@ -4,7 +4,9 @@ import WeirTables
 /// Makes a table of its columns in files and of the records of its log, which are read in turn.
 struct LogReplay {
   /// As long as each other, unless a file is damaged.
-  private(set) var columns: [Vector]
+  private var columns: [Vector]
+  /// The deleted rows that the columns still have. To take them out for each record would be quadratic.
+  private var deleted: DeletedRows = DeletedRows()
   /// The places of the columns that records of the log change.
   private(set) var patched: Set<Int> = []
   /// How many statements the records are of.
@@ -43,6 +45,14 @@ struct LogReplay {
     prepared = nil
   }
 
+  /// The columns after all records so far.
+  mutating func currentColumns() throws -> [Vector] {
+    guard !deleted.rows.isEmpty else { return columns }
+    columns = try columns.map { try $0.gather(RowOrder.others(than: deleted.rows, below: $0.count)) }
+    deleted = DeletedRows()
+    return columns
+  }
+
   /// Leaves the prepared change out.
   mutating func drop() { prepared = nil }
 
@@ -60,23 +70,34 @@ struct LogReplay {
   }
 
   private mutating func applyOne(_ bytes: UnsafeRawBufferPointer, at place: FilePlace) throws {
+    if let removal = try RemovalRecord.decoded(bytes, at: place) { return try remove(removal.rows, at: place) }
     guard let change = try ChangeRecord(bytes, at: place) else {
       return try add(try RowRecord(bytes, at: place), at: place)
     }
-    try change.apply(to: columns, at: place)
+    try change.apply(to: columns, with: deleted, at: place)
     patched.formUnion(change.columns.map(\.place))
+  }
+
+  private mutating func remove(_ rows: [Int], at place: FilePlace) throws {
+    guard columns.allSatisfy({ rows.last ?? -1 < $0.count - deleted.rows.count }) else {
+      throw place.damaged("it deletes rows that the table does not have")
+    }
+    deleted = DeletedRows((deleted.rows + deleted.stored(rows)).sorted())
+    patched.formUnion(columns.indices)
+    // This balances the sorts against the copies of the columns.
+    if deleted.rows.count * deleted.rows.count > 16 * (columns.first?.count ?? 0) { _ = try currentColumns() }
   }
 
   /// Adds rows to the columns that do not have them in files.
   private func add(_ record: RowRecord, at place: FilePlace) throws {
     guard record.columns.count <= columns.count else { throw place.damaged("it has more columns than the table") }
-    let end = record.firstRow + record.rowCount
-    for (column, rows) in zip(columns, record.columns) where column.count < end {
-      guard column.count >= record.firstRow else { throw place.damaged("rows before it are missing") }
+    for (column, rows) in zip(columns, record.columns) {
+      let first: Int = column.count - deleted.rows.count - record.firstRow
+      if first >= record.rowCount { continue }
+      guard first >= 0 else { throw place.damaged("rows before it are missing") }
       guard column.type == rows.type, column.storage == rows.storage, column.scale == rows.scale else {
         throw place.damaged("its columns are not those of the table")
       }
-      let first = column.count - record.firstRow
       try column.append(contentsOf: first == 0 ? rows : rows.slice(first, record.rowCount - first))
     }
   }

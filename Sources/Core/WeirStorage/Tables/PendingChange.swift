@@ -3,11 +3,11 @@ import WeirTables
 /// The changes of a transaction to a table on disk, before they are written.
 ///
 /// Keeps only the data to be written, so that intermediate versions of the table can be released.
-final class PendingChange: DeferredChange {
+final class PendingChange: DeferredChange, EditLog {
   private let table: Table
   private let store: TableStore
   /// The table as the disk has it.
-  private let before: TableSnapshot
+  private let before: Savepoint
   /// Records for the log, as long as files are not needed.
   private var records: [[UInt8]] = []
   /// The first row of the last statements that has no record yet; nil when there is none.
@@ -20,7 +20,7 @@ final class PendingChange: DeferredChange {
   /// - Throws: when they are another table's by now.
   private var files: TableFiles { get throws { try store.presentFiles() } }
 
-  init(_ table: Table, _ store: TableStore, before: TableSnapshot) {
+  init(_ table: Table, _ store: TableStore, before: Savepoint) {
     (self.table, self.store, self.before) = (table, store, before)
   }
 
@@ -38,6 +38,13 @@ final class PendingChange: DeferredChange {
     try recordAddedRows(old)
     guard !needsFiles else { return touched.formUnion(TableFiles.touched(from: old, to: next)) }
     record(try files.change(from: old, to: next, isInsert: false))
+  }
+
+  func add(_ edit: RowEdit) throws -> Bool {
+    guard WriteRound.ofTask == nil, let change = try files.record(edit) else { return false }
+    try recordAddedRows(table.snapshot)
+    if needsFiles { touched.formUnion(change.patched) } else { record(.record(change)) }
+    return true
   }
 
   private func recordAddedRows(_ snapshot: TableSnapshot) throws {
@@ -63,7 +70,8 @@ final class PendingChange: DeferredChange {
     try StoredBatch(
       changes.compactMap { $0 as? PendingChange }.map { change in
         StoredBatch.Part(
-          files: try change.files, old: change.before, next: change.table.snapshot, change: change.change)
+          files: try change.files, old: { change.table.snapshot(at: change.before) }, next: change.table.snapshot,
+          change: change.change)
       }
     ).commit()
   }

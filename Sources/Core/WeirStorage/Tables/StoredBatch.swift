@@ -12,7 +12,8 @@ struct StoredBatch {
   /// One table's part.
   struct Part {
     let files: TableFiles
-    let old: TableSnapshot
+    /// Needed only after a failed write. A transaction has to copy columns for it.
+    let old: () -> TableSnapshot
     let next: TableSnapshot
     /// How the files get from one to the other.
     let change: () throws -> TableFiles.Change

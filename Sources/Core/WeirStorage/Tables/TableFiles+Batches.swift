@@ -15,8 +15,9 @@ extension TableFiles {
 
   /// Writes the table anew where the disk may have something else. It stays the same version.
   /// - Throws: `.io`.
-  func makeCertain(_ table: TableSnapshot) throws {
+  func makeCertain(_ earlier: () -> TableSnapshot) throws {
     guard !isCertain, doubt.map({ $0.isDecided(by: self) }) ?? true else { return }
+    let table: TableSnapshot = earlier()
     try write(table, FileChange(rewriting: Array(table.columns.indices), startsLog: true, statementCount: 0))
   }
 

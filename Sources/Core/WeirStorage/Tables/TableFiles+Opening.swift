@@ -140,12 +140,12 @@ extension TableFiles {
         log.note()
       }
     }
-    let rowCount = replay.columns.map(\.count).min() ?? 0
-    guard replay.columns.allSatisfy({ $0.count == rowCount }) else {
+    let columns: [Vector] = try replay.currentColumns()
+    guard columns.allSatisfy({ $0.count == columns[0].count }) else {
       throw FilePlace(place.manifest).damaged("the columns differ in length")
     }
     try removeLeftovers(place, manifest, disk)
-    let table = try TableSnapshot(names: manifest.columns.map(\.name), columns: replay.columns)
+    let table = try TableSnapshot(names: manifest.columns.map(\.name), columns: columns)
     return (TableFiles(place, lock, on: disk, manifest, log, symbols, limits, replay), table, manifest.columns)
   }
 

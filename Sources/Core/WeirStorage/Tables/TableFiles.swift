@@ -18,10 +18,11 @@ package struct StorageLimits: Sendable {
 
 /// The files of a table, and how they become those of its next version.
 ///
-/// Rows that are added go to the log, as one record for each statement, and so do other values for a few rows. When the
-/// log is long, or the rows are many, column files are written for all that is behind the present ones, and another log
-/// begins; columns that the log changes are written whole then. What replaces a column, or takes rows away, is written
-/// as column files. The manifest that names them is replaced last: until then the table on disk is the old one.
+/// Rows that are added go to the log, as one record for each statement, and so do updates and deletes of a few rows.
+/// When the log is long, or the rows are many, column files are written for all that is behind the present ones, and
+/// another log begins; columns that the log changes are written whole then. What replaces a column, or takes many rows
+/// away, is written as column files. The manifest that names them is replaced last: until then the table on disk is
+/// the old one.
 final class TableFiles: @unchecked Sendable {
   // Unchecked: the table's lock guards everything but `decisions` and `positions`.
   let place: TablePlace
@@ -126,11 +127,14 @@ final class TableFiles: @unchecked Sendable {
   func commit(_ change: Change, _ next: TableSnapshot) throws {
     switch change {
     case .none: return
-    case .record(let record):
-      try log.append(record.bytes)
-      adopt(record)
+    case .record(let record): try append(record)
     case .files(let files): try write(next, files)
     }
+  }
+
+  func append(_ record: LogChange) throws {
+    try log.append(record.bytes)
+    adopt(record)
   }
 
   /// Counts a record that is in the log for good, and marks the end of the log.
@@ -184,9 +188,28 @@ final class TableFiles: @unchecked Sendable {
     let valuesMax = min(limits.recordValues, max(TableFiles.patchedValuesMin, old.rowCount / 4))
     guard !log.isBroken, let record = try ChangeRecord(from: old, to: next, columns: touched, valuesMax: valuesMax)
     else { return nil }
-    let bytes = try record.encoded()
-    guard bytes.count <= limits.recordBytes, log.byteCount + bytes.count <= limits.logBytes else { return nil }
-    return LogChange(bytes: bytes, patched: Set(record.columns.map(\.place)))
+    return admitted(try record.encoded(), patching: record.columns.map(\.place))
+  }
+
+  /// An edit as a record of the log; nil when it is too large for one.
+  func record(_ edit: RowEdit) throws -> LogChange? {
+    switch edit {
+    case .patch(let patch):
+      guard patch.rows.count * patch.columns.count <= limits.recordValues else { return nil }
+      let record: ChangeRecord = ChangeRecord(patch)
+      return admitted(try record.encoded(), patching: record.columns.map { $0.place })
+    case .removal(let rows, let columnCount):
+      guard rows.count <= limits.recordValues else { return nil }
+      return admitted(RemovalRecord(rows: rows).encoded(), patching: Array(0..<columnCount))
+    }
+  }
+
+  /// - Returns: nil when the log has no room for the record.
+  private func admitted(_ bytes: [UInt8], patching places: [Int]) -> LogChange? {
+    guard !log.isBroken, bytes.count <= limits.recordBytes, log.byteCount + bytes.count <= limits.logBytes else {
+      return nil
+    }
+    return LogChange(bytes: bytes, patched: Set(places))
   }
 
   /// So many values are a smaller write than files and a manifest, however few rows the table has.

@@ -5,7 +5,7 @@ import WeirTables
 /// The files of an MVCC table on disk. Its methods are called by the thread that holds the table's lock.
 ///
 /// A table created with a path but no name gets its files when it gets a name.
-package final class TableStore: ChangeSink, PositionedTable, @unchecked Sendable {
+package final class TableStore: ChangeSink, EditLog, PositionedTable, @unchecked Sendable {
   // Unchecked: the table's lock guards `files`.
   private let directory: String
   private let disk: any Disk
@@ -132,19 +132,28 @@ package final class TableStore: ChangeSink, PositionedTable, @unchecked Sendable
     let parts = try steps.compactMap { step in
       try step.table.store.map { store in
         let files = try store.presentFiles()
-        return StoredBatch.Part(files: files, old: step.old, next: step.next) {
+        return StoredBatch.Part(files: files, old: { step.old }, next: step.next) {
           try files.change(from: step.old, to: step.next, isInsert: step.operation.isInsert)
         }
       }
     }
     if let part = parts.first, parts.count == 1 {
-      try part.files.commit(from: part.old, to: part.next, isInsert: steps[0].operation.isInsert, mark: steps[0].mark)
+      try part.files.commit(from: part.old(), to: part.next, isInsert: steps[0].operation.isInsert, mark: steps[0].mark)
     } else {
       try StoredBatch(parts).commit()
     }
   }
 
-  package func deferredChange(of table: Table, before: TableSnapshot) throws -> any DeferredChange {
+  /// Writes an edit as a record, and returns when it is durable. The changes of a pipeline come with their marks.
+  package func add(_ edit: RowEdit) throws -> Bool {
+    let files: TableFiles = try presentFiles()
+    try files.leaveDoubt()
+    guard WriteRound.ofTask == nil, files.isCertain, let record = try files.record(edit) else { return false }
+    try files.append(record)
+    return true
+  }
+
+  package func deferredChange(of table: Table, before: Savepoint) throws -> any DeferredChange {
     _ = try presentFiles()
     return PendingChange(table, self, before: before)
   }

@@ -25,7 +25,7 @@ package final class AllocationFault: Sendable {
 
   /// Counts an allocation, and says whether it has to fail.
   @inline(__always) static func refusesNext() -> Bool {
-    guard isUsed.load(ordering: .relaxed), let fault = current.value else { return false }
+    guard isUsed.load(ordering: .relaxed), let fault = current.value, !Unfailing.isRunning else { return false }
     return fault.count.add(1, ordering: .relaxed).newValue == fault.failingNumber
   }
 }

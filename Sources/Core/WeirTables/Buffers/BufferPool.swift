@@ -250,6 +250,7 @@ package enum BufferPool {
   /// Linux promises more memory than it has and kills the process that believes it: ask first, for what is large and
   /// now and then for the rest.
   private static func fitsInMemory(_ bytes: Int) -> Bool {
+    if Unfailing.isRunning { return true }
     if !MemoryLimit.holds(bytes, pooled: memory.used) {
       guard bytes < MemoryLimit.bytes, MemoryPressure.relieve(until: { MemoryLimit.holds(bytes, pooled: memory.used) })
       else { return false }

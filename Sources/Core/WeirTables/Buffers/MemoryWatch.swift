@@ -110,7 +110,7 @@ package enum MemoryWatch {
   /// ordinary work end in a process that is just over its limit.
   /// - Throws: `.memory` when the process holds half as much again as `maxMemSize` allows.
   static func checkSmallBlock() throws {
-    guard wasShort.load(ordering: .relaxed), MemoryLimit.isFarExceeded else { return }
+    guard wasShort.load(ordering: .relaxed), MemoryLimit.isFarExceeded, !Unfailing.isRunning else { return }
     guard MemoryPressure.relieve(until: { !MemoryLimit.isFarExceeded }) else { throw shortage }
   }
 

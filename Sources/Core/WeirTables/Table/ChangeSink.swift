@@ -53,7 +53,7 @@ package protocol ChangeSink: AnyObject, Sendable {
   /// Collects the changes that a transaction makes to a table.
   /// - Parameter before: the table before the first of them.
   /// - Throws: when it takes no changes of the table.
-  func deferredChange(of table: Table, before: TableSnapshot) throws -> any DeferredChange
+  func deferredChange(of table: Table, before: Savepoint) throws -> any DeferredChange
 }
 
 extension ChangeSink {
@@ -78,6 +78,22 @@ package protocol RowLog: AnyObject {
   func grow(_ table: Table, by append: () throws -> AddedRows?) throws -> Bool
 }
 
+/// A change of few rows, which is written in place.
+package enum RowEdit {
+  case patch(RowPatch)
+  /// Ascending rows of a table with so many columns.
+  case removal([Int], columnCount: Int)
+}
+
+/// A sink or a `DeferredChange` that can take a `RowEdit` in the place of a `TableStep`, which needs changed copies of
+/// the columns.
+package protocol EditLog: AnyObject {
+  /// Takes an edit before the table has it.
+  /// - Returns: false, with nothing done, if the change has to come as a `TableStep`.
+  /// - Throws: to refuse the edit.
+  func add(_ edit: RowEdit) throws -> Bool
+}
+
 /// The pending changes of one table within a transaction. The sink writes them when the transaction ends.
 package protocol DeferredChange: AnyObject {
   /// - Throws: to refuse the statement.
@@ -91,6 +107,14 @@ package protocol DeferredChange: AnyObject {
 }
 
 extension Table {
+  /// Passes an edit to the sink; within a transaction the sink writes it at the end.
+  /// - Returns: as `EditLog.add`. After true, the caller has to make the edit without fail.
+  /// - Precondition: the lock is held for the change.
+  func log(_ edit: RowEdit) throws -> Bool {
+    guard let log = sink as? any EditLog, Unfailing.isPossible else { return false }
+    return try TableTransaction.ofThisTask?.add(edit, to: self) ?? log.add(edit)
+  }
+
   /// Publishes the changes of one statement: all or none.
   /// - Parameter whole: the table whose partitions these are.
   /// - Precondition: as `commit`.

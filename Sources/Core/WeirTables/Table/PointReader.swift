@@ -48,7 +48,7 @@ package final class PointReader {
   package func row(of table: Table, withKey values: UnsafePointer<Cell>, _ count: Int) throws -> [Vector]? {
     table.noteRead()
     return try table.look { stamp in
-      guard let row = try found(values, count, stamp, table) else { return nil }
+      guard let row = try found(values, count, stamp, table) else { return try committedRow(values, count, table) }
       return try names.indices.map { try element($0, row) }
     }
   }
@@ -57,7 +57,7 @@ package final class PointReader {
   package func element(of table: Table, withKey values: UnsafePointer<Cell>, _ count: Int) throws -> Vector? {
     table.noteRead()
     return try table.look { stamp in
-      guard let row = try found(values, count, stamp, table) else { return nil }
+      guard let row = try found(values, count, stamp, table) else { return try committedRow(values, count, table)?[0] }
       guard case .at(let place) = row, let answer = columns[0]._withUnsafeGuaranteedRef({ answerAgain($0, place) })
       else {
         let vector = try element(0, row)
@@ -66,6 +66,14 @@ package final class PointReader {
       }
       return answer
     }
+  }
+
+  /// The columns of a row that a transaction of another task may have changed in place.
+  @inline(never)
+  private func committedRow(_ values: UnsafePointer<Cell>, _ count: Int, _ table: Table) throws -> [Vector]? {
+    guard table.kind.overwrites, let row = try table.committedRow(withKey: values, count: count) else { return nil }
+    if let shape, row.names != shape.names || row.key != shape.key { return nil }
+    return try names.map { row.columns[try Table.require($0, in: row)] }
   }
 
   /// Reuses the last result for another element; nil when it still has a reference, or the column has another type.
@@ -136,6 +144,7 @@ package final class PointReader {
   private func prepare(_ stamp: UInt64, _ table: Table) throws {
     self.stamp = stamp
     index = nil
+    guard !table.isUndoneWhileLooking else { return }
     let present = table.snapshotWhileLooking
     guard table.kind.overwrites, let key = present.key, let unique = present.index?.unique else { return }
     if let shape, present.names != shape.names || key != shape.key { return }

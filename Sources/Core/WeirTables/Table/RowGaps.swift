@@ -51,12 +51,16 @@ extension TableSnapshot {
     for row in rows { index.unique.remove(row, of: keys) }
   }
 
-  /// - Precondition: `becomeSoleHolder()`
-  mutating func close(_ gaps: RowGaps) {
+  /// Removes the rows of gaps. Columns and index are copied if they have other references.
+  /// - Throws: `.memory`, `.interrupted`
+  mutating func close(_ rows: [Int]) throws {
+    guard try becomeSoleHolder() else { preconditionFailure("a nested column has gaps") }
+    let gaps: RowGaps = RowGaps(rows, below: rowCount)
     for column in columns { column.close(gaps) }
     index?.close(gaps)
-    rowCount -= gaps.rows.count
-    moveCount += 1
+    rowCount -= rows.count
+    // A reader of a savepoint closes fewer gaps than the transaction, and must get another count.
+    moveCount += rows.count
   }
 }
 

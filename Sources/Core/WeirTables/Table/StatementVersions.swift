@@ -57,10 +57,12 @@ package final class StatementVersions: @unchecked Sendable {
 
   /// Publishes a transaction.
   /// - Parameter earlier: its tables, as they were before it.
-  static func commit(_ earlier: [(table: Table, snapshot: TableSnapshot)], _ publish: () -> Void) {
+  static func commit(_ earlier: [(table: Table, savepoint: Savepoint)], _ publish: () -> Void) {
     running.withLock { statements in
       for statement in earlier.count > 1 ? statements : [] {
-        for (table, snapshot) in earlier { _ = statement.keep(snapshot, of: table) }
+        for (table, savepoint) in earlier where statement.snapshots.withLock({ $0[ObjectIdentifier(table)] == nil }) {
+          _ = statement.keep(table.snapshot(at: savepoint), of: table)
+        }
       }
       publish()
     }

@@ -21,7 +21,7 @@ extension Table {
     }
     return try holdForChange {
       takesRowsInPlace && !(kind.overwrites && hasOutdatedReads)
-        ? try growLogged { try RowWriter.write(values, count, to: &$0) } : nil
+        ? try growLogged { try RowWriter.write(values, count, to: &$0, of: self) } : nil
     }
   }
 
@@ -93,7 +93,9 @@ private enum RowWriter {
   /// - Returns: nil, with nothing done, also for a row that the index has no room for: a larger one must not have the
   ///   rows of gaps, which are closed on the general way.
   @inline(__always)
-  static func write(_ values: UnsafePointer<Cell>, _ count: Int, to snapshot: inout TableSnapshot) throws -> Int? {
+  static func write(
+    _ values: UnsafePointer<Cell>, _ count: Int, to snapshot: inout TableSnapshot, of table: Table
+  ) throws -> Int? {
     guard snapshot.takesCompleteRows(of: count) else { return nil }
     let isFitting = snapshot.columns.withUnsafeBufferPointer { columns in
       columns.indices.allSatisfy { place in
@@ -101,27 +103,27 @@ private enum RowWriter {
       }
     }
     guard isFitting else { return nil }
-    if let key = snapshot.key { return try write(values, by: key, to: &snapshot) }
+    if let key = snapshot.key { return try write(values, by: key, to: &snapshot, of: table) }
     try append(values, to: &snapshot)
     return 1
   }
 
   @inline(never)
   private static func write(
-    _ values: UnsafePointer<Cell>, by key: TableKey, to snapshot: inout TableSnapshot
+    _ values: UnsafePointer<Cell>, by key: TableKey, to snapshot: inout TableSnapshot, of table: Table
   ) throws -> Int? {
     guard let indexes = snapshot.index, RepeatedTimes.ofTask == nil else { return nil }
     if indexes.unique.holdsIntegers, let place = snapshot.columnIndex(key.columns[0]) {
       guard case .integer(let number)? = PointKey(values[place], of: snapshot.columns[place].type) else { return nil }
       if let row = indexes.unique.lastRow(withInteger: number, rowCount: snapshot.rowCount) {
-        return try overwrite(row, with: values, in: &snapshot) { $0 == place }
+        return try overwrite(row, with: values, in: &snapshot, of: table) { $0 == place }
       }
       guard indexes.unique.hasRoom(forInteger: number, at: snapshot.rowCount) else { return nil }
     } else {
       let places = try key.indices(in: snapshot)
       guard let keys = pointKeys(values, places, snapshot) else { return nil }
       if let row = indexes.unique.row(withKey: keys, at: places, in: snapshot.columns, rowCount: snapshot.rowCount) {
-        return try overwrite(row, with: values, in: &snapshot) { places.contains($0) }
+        return try overwrite(row, with: values, in: &snapshot, of: table) { places.contains($0) }
       }
       guard snapshot.rowCount < indexes.unique.capacity else { return nil }
     }
@@ -278,11 +280,14 @@ private enum RowWriter {
     snapshot.rowCount = before + count
   }
 
-  /// - Returns: the number of added rows; nil, with nothing done, where the write needs `SpareColumns`.
+  /// - Returns: the number of added rows.
   private static func overwrite(
-    _ row: Int, with values: UnsafePointer<Cell>, in snapshot: inout TableSnapshot, isKey: (Int) -> Bool
-  ) throws -> Int? {
-    guard !SpareColumns.pay(forRows: snapshot.rowCount) else { return nil }
+    _ row: Int, with values: UnsafePointer<Cell>, in snapshot: inout TableSnapshot, of table: Table,
+    isKey: (Int) -> Bool
+  ) throws -> Int {
+    if TableTransaction.isRunning {
+      try table.saveForUndo([row], of: snapshot.columns.indices.filter { !isKey($0) }, in: snapshot)
+    }
     // All that can fail comes first: the copies of what others hold.
     for place in snapshot.columns.indices where !isKey(place) {
       own(&snapshot.columns[place])

@@ -1,9 +1,9 @@
 /// New values for some columns of some rows.
 package struct RowPatch {
   /// Different ones.
-  fileprivate var rows: [Int]
+  package let rows: [Int]
   /// As many values as rows, of the type of their column.
-  fileprivate var columns: [(place: Int, values: Vector)] = []
+  package private(set) var columns: [(place: Int, values: Vector)] = []
 
   package init(rows: [Int]) { self.rows = rows }
 
@@ -16,23 +16,32 @@ package struct RowPatch {
     columns.append((place, converted))
   }
 
-  /// The same for observers.
-  fileprivate func change(_ operation: TableOperation, of snapshot: TableSnapshot) throws -> RowChanges {
-    var after = try snapshot.columns.map { try $0.gather(rows) }
-    for (place, values) in columns { after[place] = values }
-    return try RowChanges(operation, of: snapshot, overwriting: rows, after: after)
+  /// The rows of the patch as a table, before and after it.
+  fileprivate func touchedRows(of snapshot: TableSnapshot) throws -> (before: TableSnapshot, after: TableSnapshot) {
+    let values: [Vector] = try snapshot.columns.map { try $0.gather(rows) }
+    let before: TableSnapshot = TableSnapshot(differentNames: snapshot.names, columns: values)
+    var after: TableSnapshot = before
+    for (place, values) in columns { after.columns[place] = values }
+    return (before, after)
   }
 
-  func apply(to snapshot: inout TableSnapshot, at row: Int? = nil, _ spares: SpareColumns? = nil) throws {
+  /// The same for observers.
+  fileprivate func change(_ operation: TableOperation, of snapshot: TableSnapshot) throws -> RowChanges {
+    try RowChanges(operation, of: snapshot, overwriting: rows, after: try touchedRows(of: snapshot).after.columns)
+  }
+
+  /// - Parameter table: the table whose present snapshot this is; nil for a copy.
+  func apply(to snapshot: inout TableSnapshot, at row: Int? = nil, of table: Table? = nil) throws {
     let overwrite = RowOverwrite(pairs: rows.indices.map { (row ?? rows[$0], $0) })
-    try RowOverwrite.prepare(columns.map { $0.place }, of: &snapshot, spares)
-    for (place, values) in columns { try overwrite.write(values, to: place, of: snapshot, spares) }
+    try table?.saveForUndo(overwrite.pairs.map { $0.place }, of: columns.map { $0.place }, in: snapshot)
+    for (place, _) in columns { try RowOverwrite.prepare(&snapshot.columns[place]) }
+    for (place, values) in columns { try overwrite.write(values, to: snapshot.columns[place]) }
   }
 }
 
 extension Table {
   /// Whether rows may be changed in place: no sink needs the old values.
-  package var isPatched: Bool { sink == nil && !hasColumnsWithoutNulls }
+  package var isPatched: Bool { sink.map { $0 is any EditLog } ?? true }
 
   /// As `update`, with a fast path for a change of few rows.
   /// - Parameter change: changes the snapshot and gives nil, or leaves it unchanged and gives the patch to write. A
@@ -51,14 +60,20 @@ extension Table {
       }
       try plan()
       guard let patch else { return }
-      // There was no sink when the rows were chosen.
-      guard sink == nil else { return try publishChange(operation) { try patch.apply(to: &$0) } }
-      let change = isObserved ? try patch.change(operation, of: snapshot) : nil
-      let spares = takeSpares()
-      try changeInPlace(announcing: change) { snapshot in
-        try patch.apply(to: &snapshot, spares)
-        snapshot.version = snapshot.version?.next()
+      if hasColumnsWithoutNulls {
+        let (before, after) = try patch.touchedRows(of: snapshot)
+        try requireNullsAllowed(from: before, to: after)
       }
+      let change = isObserved ? try patch.change(operation, of: snapshot) : nil
+      func write() throws {
+        try changeInPlace(announcing: change) { snapshot in
+          try patch.apply(to: &snapshot, of: self)
+          snapshot.version = snapshot.version?.next()
+        }
+      }
+      guard sink != nil else { return try write() }
+      if try log(.patch(patch)) { return Unfailing.run(write) }
+      try publishChange(operation) { try patch.apply(to: &$0) }
     }
   }
 
@@ -72,7 +87,7 @@ extension Table {
     _ operation: TableOperation, withKey values: UnsafePointer<Cell>, count: Int,
     _ change: (inout TableSnapshot) throws -> RowPatch?
   ) throws -> Bool {
-    guard isPatched, kind.overwrites else { return false }
+    guard sink == nil, !hasColumnsWithoutNulls, kind.overwrites else { return false }
     try TableRules.check(operation, self)
     return try holdForChange {
       guard !participants.watchChanges, !hasOutdatedReads, var row = try copiedRow(withKey: values, count: count),
@@ -80,11 +95,10 @@ extension Table {
       else { return false }
       try Interruption.check()
       guard !patch.rows.isEmpty else { return true }
-      let spares = takeSpares()
       try changeInPlace { snapshot in
         // Readers may have closed gaps since.
         if case .at(let place) = try snapshot.row(withKey: values, count: count) {
-          try patch.apply(to: &snapshot, at: place, spares)
+          try patch.apply(to: &snapshot, at: place, of: self)
         }
       }
       return true

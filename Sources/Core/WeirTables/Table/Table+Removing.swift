@@ -14,7 +14,7 @@ extension Table {
         try publishChange(.delete) { try $0.removeAllRows() }
         return rowCount
       }
-      if chosen.count <= rowCount / Table.gapShare, leavesGaps, try leaveGaps(announcing: change, { _ in chosen }) {
+      if chosen.count <= rowCount / Table.gapShare, try removeInPlace(chosen, announcing: change) {
         return chosen.count
       }
       try publishChange(.delete, removing: chosen) { snapshot in
@@ -28,8 +28,16 @@ extension Table {
   /// One of so many rows may go without the others being moved at once.
   private static var gapShare: Int { 8 }
 
-  /// Tables on disk write the remaining rows; versions of an MVCC table never change.
-  private var leavesGaps: Bool { sink == nil && kind != .multiVersion && !kind.isStream }
+  /// - Returns: false, with nothing done, when the remaining rows have to be published as a new snapshot.
+  private func removeInPlace(_ rows: [Int], announcing change: RowChanges?) throws -> Bool {
+    // An MVCC table gets a new version also when it loses no row.
+    guard !kind.isStream, kind != .multiVersion || !rows.isEmpty else { return false }
+    guard sink != nil else { return try leaveGaps(announcing: change) { _ in rows } }
+    guard !columns.contains(where: { $0.storage.isNested }), try log(.removal(rows, columnCount: columnNames.count))
+    else { return false }
+    Unfailing.run { _ = try leaveGaps(announcing: change) { _ in rows } }
+    return true
+  }
 
   /// The different rows to remove, how many there are in all, and what observers are told. Lets go of the snapshot, so
   /// that the rows can be changed in place.
@@ -48,7 +56,7 @@ extension Table {
   ///   - count: the number of values.
   /// - Returns: the number of removed rows; nil, with nothing done, when `removeRows` has to find them.
   package func removeRow(withKey values: UnsafePointer<Cell>, count: Int) throws -> Int? {
-    guard leavesGaps, kind.overwrites else { return nil }
+    guard sink == nil, kind.overwrites else { return nil }
     try TableRules.check(.delete, self)
     return try holdForChange {
       guard !participants.watchChanges, !hasOutdatedReads else { return nil }

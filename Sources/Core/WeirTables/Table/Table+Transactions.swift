@@ -2,14 +2,11 @@ import WeirHost
 
 /// The version of a table that other tasks read while a transaction changes it.
 final class CommittedVersion {
-  var snapshot: TableSnapshot
-  /// As the stamp of a table.
-  var stamp: UInt64
+  let savepoint: Savepoint
   private let transaction: TableTransaction
 
-  init(_ snapshot: TableSnapshot, stamp: UInt64, until transaction: TableTransaction) {
-    self.snapshot = snapshot
-    self.stamp = stamp
+  init(_ savepoint: Savepoint, until transaction: TableTransaction) {
+    self.savepoint = savepoint
     self.transaction = transaction
   }
 

@@ -74,8 +74,7 @@ extension Table {
         return try publishChange(announced) { try upsert(columns, into: &$0, ignoresNull: ignoresNull) }
       }
       let (plan, change) = try announcedPlan(columns, announced, ignoresNull: ignoresNull)
-      let spares = takeSpares()
-      return try changeInPlace(announcing: change) { try plan.carryOut(on: &$0, ignoresNull: ignoresNull, spares) }
+      return try changeInPlace(announcing: change) { try plan.carryOut(on: &$0, ignoresNull: ignoresNull, of: self) }
     }
   }
 
@@ -84,7 +83,9 @@ extension Table {
   /// - Precondition: the lock is held until that step has run, and the table has no sink.
   func plannedUpsert(_ columns: [Vector], _ operation: TableOperation) throws -> () throws -> Int {
     let (plan, change) = try announcedPlan(columns, operation, ignoresNull: false)
-    return { try self.changeInPlace(announcing: change) { try plan.carryOut(on: &$0, ignoresNull: false).inserted } }
+    return {
+      try self.changeInPlace(announcing: change) { try plan.carryOut(on: &$0, ignoresNull: false, of: self).inserted }
+    }
   }
 
   /// - Returns: as `upsert`.
@@ -191,26 +192,28 @@ private struct UpsertPlan {
     return try RowChanges(operation, of: snapshot, overwriting: touched, after: after)
   }
 
+  /// - Parameter table: the table whose present snapshot this is; nil for a copy.
   /// - Returns: how many rows were added, and in how many of the table at least one value was written.
   func carryOut(
-    on snapshot: inout TableSnapshot, ignoresNull: Bool, _ spares: SpareColumns? = nil
+    on snapshot: inout TableSnapshot, ignoresNull: Bool, of table: Table? = nil
   ) throws -> (inserted: Int, updated: Int) {
     let before = snapshot.rowCount
+    let changed: [Int] = overwritten.pairs.isEmpty ? [] : snapshot.columns.indices.filter { !keyPlaces.contains($0) }
+    try table?.saveForUndo(overwritten.pairs.map { $0.place }.filter { $0 < before }, of: changed, in: snapshot)
     try appendAdded(to: &snapshot)
     let updated: Int
     do {
       // After an interruption the appended rows are incomplete.
       try Interruption.check()
       // Overwritten rows cannot be restored, so the steps that can be interrupted come first: copies and the index.
-      let changed: [Int] = overwritten.pairs.isEmpty ? [] : snapshot.columns.indices.filter { !keyPlaces.contains($0) }
-      try RowOverwrite.prepare(changed, of: &snapshot, spares)
+      for column in changed { try RowOverwrite.prepare(&snapshot.columns[column]) }
       if !added.isEmpty {
         snapshot.index = try indexes.adding(
           keyPlaces.map { snapshot.columns[$0] }, from: before, to: before + added.count)
       } else if snapshot.index == nil {
         snapshot.index = indexes
       }
-      updated = try overwrite(changed, in: &snapshot, before, ignoresNull, spares)
+      updated = try overwrite(changed, in: &snapshot, before, ignoresNull)
     } catch {
       snapshot.columns = snapshot.columns.map { $0.slice(0, before) }
       throw error
@@ -227,12 +230,12 @@ private struct UpsertPlan {
 
   /// - Parameter changed: the indices of the columns to write, which are prepared.
   private func overwrite(
-    _ changed: [Int], in snapshot: inout TableSnapshot, _ before: Int, _ ignoresNull: Bool, _ spares: SpareColumns?
+    _ changed: [Int], in snapshot: inout TableSnapshot, _ before: Int, _ ignoresNull: Bool
   ) throws -> Int {
     guard !changed.isEmpty else { return 0 }
     do {
       for column in changed {
-        try overwritten.write(rows[column], to: column, of: snapshot, spares, ignoresNull: ignoresNull)
+        try overwritten.write(rows[column], to: snapshot.columns[column], ignoresNull: ignoresNull)
       }
     } catch {
       // The index has the appended rows, which the caller removes.

@@ -49,12 +49,12 @@ package final class Table: HeapObject, Sendable {
   private nonisolated(unsafe) var present: TableSnapshot
   /// Identifies the columns and the index of `present` among those of all tables.
   private nonisolated(unsafe) var stamp: UInt64
-  /// Removed rows of `present`. While there are gaps, its columns and index have no other references.
+  /// Removed rows of `present`, in the order of their removal.
   private nonisolated(unsafe) var gaps: [Int] = []
   /// Nil unless a transaction has the lock. Read and written behind the gate.
   private nonisolated(unsafe) var committed: CommittedVersion?
-  /// Accessed by the thread that holds the lock.
-  private nonisolated(unsafe) var spares: SpareColumns?
+  /// Of the transaction that has the lock, the outermost first. Read and written behind the gate.
+  private nonisolated(unsafe) var savepoints: [Savepoint] = []
   private let gate = ReaderGate()
   private let sharing = Atomic(false)
   private let hasSeveralUsers = Atomic(false)
@@ -91,7 +91,7 @@ package final class Table: HeapObject, Sendable {
   }
 
   private static let lastStamp = Atomic<UInt64>(0)
-  private static func newStamp() -> UInt64 { lastStamp.wrappingAdd(1, ordering: .relaxed).newValue }
+  static func newStamp() -> UInt64 { lastStamp.wrappingAdd(1, ordering: .relaxed).newValue }
 
   package convenience init(names: [String], columns: [Vector]) throws {
     self.init(try TableSnapshot(names: names, columns: columns))
@@ -108,14 +108,14 @@ package final class Table: HeapObject, Sendable {
   package var unnotedSnapshot: TableSnapshot {
     while true {
       if let whole = wholeSnapshot { return whole }
-      gate.write { closeGaps() }
+      gate.write { makeWhole() }
     }
   }
 
   /// The version that the calling task reads in the place of `present`; nil for none.
   /// - Precondition: the gate is held.
   @inline(__always)
-  private var replacement: CommittedVersion? { committed?.isRead == true ? committed : nil }
+  private var replacement: Savepoint? { committed?.isRead == true ? committed?.savepoint : nil }
 
   /// Whether all tasks read `present` as it is, and the calling one need not note its reads.
   /// - Precondition: the gate is held.
@@ -131,8 +131,18 @@ package final class Table: HeapObject, Sendable {
     gate.read { isPlainToRead ? body(present) : nil }
   }
 
-  /// Nil while there are gaps.
-  private var wholeSnapshot: TableSnapshot? { gate.read { replacement?.snapshot ?? (gaps.isEmpty ? present : nil) } }
+  /// Nil until `makeWhole` has run.
+  private var wholeSnapshot: TableSnapshot? { gate.read { wholeWhileLooking } }
+
+  private var wholeWhileLooking: TableSnapshot? {
+    if let replacement { replacement.whole } else { gaps.isEmpty ? present : nil }
+  }
+
+  /// Makes a snapshot of the version that the calling task reads.
+  /// - Precondition: the gate is held for writing.
+  private func makeWhole() {
+    if let replacement { _ = settled(replacement) } else { closeGaps() }
+  }
 
   /// The `unnotedSnapshot`s of several tables at one instant.
   /// - Precondition: the tables are distinct, and the caller is inside `StatementVersions.betweenCommits`, so that no
@@ -142,10 +152,10 @@ package final class Table: HeapObject, Sendable {
     defer { for (table, hold) in zip(tables, holds) { table.gate.release(hold) } }
     return tables.map { table in
       var hold = table.gate.hold(forWriting: false)
-      if table.replacement == nil, !table.gaps.isEmpty {
+      if table.wholeWhileLooking == nil {
         table.gate.release(hold)
         hold = table.gate.hold(forWriting: true)
-        table.closeGaps()
+        table.makeWhole()
       }
       holds.append(hold)
       return table.snapshotWhileLooking
@@ -219,15 +229,11 @@ package final class Table: HeapObject, Sendable {
     }
   }
 
-  package var rowCount: Int { gate.read { replacement?.snapshot.rowCount ?? present.rowCount - gaps.count } }
+  package var rowCount: Int { gate.read { replacement?.rowCount ?? present.rowCount - gaps.count } }
   /// The offset of the next row of a stream table.
-  package var endOffset: Int {
-    gate.read {
-      replacement.map { $0.snapshot.firstOffset + $0.snapshot.rowCount } ?? present.firstOffset + present.rowCount
-    }
-  }
-  package var key: TableKey? { gate.read { if let replacement { replacement.snapshot.key } else { present.key } } }
-  package var columnNames: [String] { gate.read { replacement?.snapshot.names ?? present.names } }
+  package var endOffset: Int { gate.read { replacement?.endOffset ?? present.firstOffset + present.rowCount } }
+  package var key: TableKey? { gate.read { if let replacement { replacement.header.key } else { present.key } } }
+  package var columnNames: [String] { gate.read { replacement?.header.names ?? present.names } }
   /// The current version of an MVCC table; nil for other kinds.
   package var version: SnapshotVersion? { unnotedSnapshot.version }
 
@@ -386,10 +392,10 @@ package final class Table: HeapObject, Sendable {
       epoch = nil
     }
     next.checkInvariants()
-    spares?.keep(for: next.columns)
     let version = next.version?.next()
     write { present in
       if next.names != present.names { forgetNames() }
+      for savepoint in savepoints where !next.extends(present) { savepoint.setAnchor(present, gaps: gaps) }
       present = next
       present.version = version
     }
@@ -489,7 +495,8 @@ package final class Table: HeapObject, Sendable {
 
   /// Changes the present snapshot where it lies, so that buffers that no reader holds are written in place. Readers
   /// wait.
-  /// - Precondition: the lock is held, and `change` leaves a whole snapshot also when it throws.
+  /// - Precondition: the lock is held, and `change` leaves a whole snapshot also when it throws. In a transaction, it
+  ///   calls `saveForUndo` before it overwrites rows.
   func changeInPlace<Result>(_ change: (inout TableSnapshot) throws -> Result) throws -> Result { try write(change) }
 
   /// - Parameter announced: the same change for the observers.
@@ -501,11 +508,14 @@ package final class Table: HeapObject, Sendable {
     return result
   }
 
-  /// The spare columns for rows that are about to be overwritten in place; nil outside a transaction.
-  /// - Precondition: the lock is held.
-  func takeSpares() -> SpareColumns? {
-    spares = SpareColumns.pay(forRows: rowCount) ? spares ?? SpareColumns() : nil
-    return spares
+  /// Gives the savepoints the values that are about to be overwritten in place.
+  /// - Precondition: called from inside of `changeInPlace` or `growInPlace`, with their snapshot.
+  func saveForUndo(_ rows: @autoclosure () -> [Int], of places: @autoclosure () -> [Int], in snapshot: TableSnapshot)
+    throws
+  {
+    for savepoint in savepoints {
+      try StopFlag.watching(nil) { try savepoint.save(rows(), of: places(), in: snapshot, gaps: gaps) }
+    }
   }
 
   /// Overwrites values without the writers' lock, while no task holds it and nobody watches changes. A writer that
@@ -528,7 +538,6 @@ package final class Table: HeapObject, Sendable {
   /// - Returns: false, with nothing done, when the columns are of a kind that has no gaps.
   /// - Precondition: the lock is held for the change.
   func leaveGaps(announcing announced: RowChanges? = nil, _ choose: (TableSnapshot) throws -> [Int]) throws -> Bool {
-    spares = nil
     let isDone = try gate.write {
       let rows = try choose(present)
       guard !rows.isEmpty else { return true }
@@ -537,6 +546,7 @@ package final class Table: HeapObject, Sendable {
       guard try present.becomeSoleHolder() else { return false }
       try present.forget(rows)
       gaps += rows
+      present.version = present.version?.next()
       if gaps.count > present.rowCount / 2 { closeGaps() }
       return true
     }
@@ -547,7 +557,11 @@ package final class Table: HeapObject, Sendable {
   /// - Precondition: the gate is held for writing.
   private func closeGaps() {
     guard !gaps.isEmpty else { return }
-    present.close(RowGaps(gaps, below: present.rowCount))
+    // This allocates only where a transaction has logged or shared the rows.
+    Unfailing.run {
+      for savepoint in savepoints { try savepoint.saveGaps(gaps, in: present) }
+      try present.close(gaps)
+    }
     present.checkInvariants()
     gaps = []
     stamp = Table.newStamp()
@@ -570,9 +584,19 @@ package final class Table: HeapObject, Sendable {
     try gate.read { try body(replacement?.stamp ?? stamp) }
   }
 
-  /// With the rows of gaps, which no look-up by key finds.
+  /// With the rows of gaps, which no look-up by key finds. While `isUndoneWhileLooking`, only its shape is right.
   /// - Precondition: called from inside of `look`.
-  var snapshotWhileLooking: TableSnapshot { replacement?.snapshot ?? present }
+  var snapshotWhileLooking: TableSnapshot { replacement.flatMap { $0.whole ?? $0.anchor?.snapshot } ?? present }
+
+  /// Whether the calling task reads a savepoint that is no snapshot yet.
+  /// - Precondition: called from inside of `look`.
+  var isUndoneWhileLooking: Bool { replacement.map { $0.whole == nil } ?? false }
+
+  /// As `Savepoint.row`, of the savepoint that the calling task reads.
+  /// - Precondition: called from inside of `look`.
+  func committedRow(withKey values: UnsafePointer<Cell>, count: Int) throws -> TableSnapshot? {
+    try replacement?.row(withKey: values, count: count, in: present, gapCount: gaps.count)
+  }
 
   /// Gives the present snapshot the index of its rows, unless there is another one by now.
   func remember(_ index: RowIndexes, for snapshot: TableSnapshot) {
@@ -580,10 +604,8 @@ package final class Table: HeapObject, Sendable {
       own.index == nil && own.rowCount == snapshot.rowCount && own.columns.elementsEqual(snapshot.columns, by: ===)
     }
     write { present in
-      if lacksIndex(present) { present.index = index }
-      guard let committed, lacksIndex(committed.snapshot) else { return }
-      committed.snapshot.index = index
-      committed.stamp = Table.newStamp()
+      if gaps.isEmpty, lacksIndex(present) { present.index = index }
+      if committed?.savepoint.whole.map(lacksIndex) == true { committed?.savepoint.whole?.index = index }
     }
   }
 
@@ -609,25 +631,57 @@ package final class Table: HeapObject, Sendable {
     try Table.publish([TableStep(table: self, operation: .update, old: snapshot, next: rows)])
   }
 
-  /// Lets other tasks go on reading `snapshot` until the transaction commits.
+  /// Begins to keep the present state, until `end(_:)` or `endTransaction`.
+  /// - Precondition: a transaction holds the lock.
+  func beginSavepoint() -> Savepoint {
+    gate.write {
+      let logs: Bool =
+        !kind.isStream && Shortcut.largeKernels.pays(present.rowCount, from: 8192) && Unfailing.isPossible
+      if !logs { closeGaps() }
+      let savepoint: Savepoint = Savepoint(of: present, gapCount: gaps.count)
+      if !logs { savepoint.settle(as: present) }
+      savepoints.append(savepoint)
+      return savepoint
+    }
+  }
+
+  func end(_ savepoint: Savepoint) { gate.write { savepoints.removeAll { $0 === savepoint } } }
+
+  /// The table at a savepoint. The first call copies the columns that the transaction has changed in place.
+  package func snapshot(at savepoint: Savepoint) -> TableSnapshot { gate.write { settled(savepoint) } }
+
+  /// - Precondition: the gate is held for writing.
+  private func settled(_ savepoint: Savepoint) -> TableSnapshot {
+    if let whole = savepoint.whole { return whole }
+    var earlier: TableSnapshot = present
+    savepoint.restore(&earlier, gaps: gaps, isWritten: false)
+    earlier.checkInvariants()
+    savepoint.settle(as: earlier)
+    return earlier
+  }
+
+  /// Lets other tasks go on reading a savepoint until the transaction commits.
   /// - Precondition: the transaction holds the lock, and has not changed the table yet.
-  func beginPrivateVersion(after snapshot: TableSnapshot, of transaction: TableTransaction) {
-    gate.write { committed = CommittedVersion(snapshot, stamp: Table.newStamp(), until: transaction) }
+  func beginPrivateVersion(after savepoint: Savepoint, of transaction: TableTransaction) {
+    gate.write { committed = CommittedVersion(savepoint, until: transaction) }
   }
 
   /// - Precondition: the transaction has committed, or rolled back.
-  func endPrivateVersion() { withExtendedLifetime(gate.write { committed.take() }) {} }
+  func endTransaction() {
+    withExtendedLifetime(gate.write { (committed.take(), exchange(&savepoints, with: [])) }) {}
+  }
 
-  /// Goes back to an earlier version, as if there had been none since. The index has got rows meanwhile, and is made
+  /// Goes back to a savepoint, as if there had been no version since. If the index has changed meanwhile, it is made
   /// anew when a look-up needs it.
   /// - Parameter newsCount: how many changes the observers were to be told of then.
   /// - Precondition: this thread holds the lock.
-  func unwind(to earlier: TableSnapshot, newsCount: Int) {
+  func unwind(to earlier: Savepoint, newsCount: Int) {
     news.removeSubrange(newsCount...)
     write { present in
       forgetNames()
-      present = earlier
-      present.index = nil
+      for savepoint in savepoints where savepoint !== earlier { savepoint.setAnchor(present, gaps: gaps) }
+      earlier.restore(&present, gaps: gaps, isWritten: true)
+      earlier.settle(as: present)
       gaps = []
     }
   }

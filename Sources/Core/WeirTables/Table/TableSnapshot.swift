@@ -39,7 +39,7 @@ package struct TableSnapshot: Sendable {
   var index: RowIndexes?
   /// The offset of the first row in a stream table. Rows keep their offsets when older rows are purged.
   package internal(set) var firstOffset = 0
-  /// How often rows have lost their positions. Between two versions of a table with equal counts, none has.
+  /// Grows when rows lose their positions. Between two versions of a table with equal counts, none has.
   var moveCount = 0
   /// Nil while they have their first values.
   private var rareTraits: RareTraits?

@@ -9,7 +9,7 @@ import WeirHost
 package final class TableTransaction {
   /// A table at one moment.
   private struct State {
-    let snapshot: TableSnapshot
+    let savepoint: Savepoint
     /// Equal stamps: no change between them.
     let stamp: UInt64
     /// How many changes the observers were to be told of.
@@ -73,7 +73,7 @@ package final class TableTransaction {
   private func end() {
     let tables = members.map(\.table)
     for table in tables {
-      table.endPrivateVersion()
+      table.endTransaction()
       table.lock.endKeeping()
     }
     Table.endChanges(tables)
@@ -95,6 +95,7 @@ package final class TableTransaction {
 
   private func performPart<Result>(_ isCommitted: Bool, _ body: () throws -> Result) throws -> Result {
     let earlier = members.map { TableTransaction.state(of: $0.table) }
+    defer { for (member, state) in zip(members, earlier) { member.table.end(state.savepoint) } }
     do {
       let result = try body()
       if !isCommitted { rollBack(to: earlier) }
@@ -109,21 +110,20 @@ package final class TableTransaction {
   private func rollBack(to earlier: [State]) {
     for (place, member) in members.enumerated() {
       let state = place < earlier.count ? earlier[place] : member.before
-      guard TableTransaction.state(of: member.table).stamp != state.stamp else { continue }
-      member.table.unwind(to: state.snapshot, newsCount: state.newsCount)
+      guard member.table.look({ $0 }) != state.stamp else { continue }
+      member.table.unwind(to: state.savepoint, newsCount: state.newsCount)
       member.deferred?.forget()
     }
   }
 
   private static func state(of table: Table) -> State {
-    let snapshot = table.snapshot
-    return State(snapshot: snapshot, stamp: table.look { $0 }, newsCount: table.newsCount)
+    State(savepoint: table.beginSavepoint(), stamp: table.look { $0 }, newsCount: table.newsCount)
   }
 
   private func commit() throws {
     let changes = members.compactMap(\.deferred)
     if let first = changes.first { try type(of: first).commit(changes) }
-    let shared = members.filter(\.table.waitsForWriters).map { ($0.table, $0.before.snapshot) }
+    let shared = members.filter(\.table.waitsForWriters).map { ($0.table, $0.before.savepoint) }
     StatementVersions.commit(shared) { committed.store(true, ordering: .releasing) }
   }
 
@@ -133,22 +133,23 @@ package final class TableTransaction {
     guard table.sink?.publishesChanges != true else { throw Table.replicatedInTransaction }
     try table.lock.take(waits: table.waitsForWriters)
     guard places[ObjectIdentifier(table)] == nil else { return }
-    var member = Member(table: table, before: TableTransaction.state(of: table))
+    var outdatedReads: ReadSet?
     do {
       // The transaction has begun inside `Table.excludingWriters`.
       if table.lock.isKeptByHolder { throw TableLock.reentered }
       var rows = try reads[ObjectIdentifier(table)]?.rows.get()
-      try rows?.advance(to: member.before.snapshot)
+      try rows?.advance(to: table.snapshot)
       try rows?.endReading()
-      if rows?.isCurrent == false { member.outdatedReads = rows }
+      if rows?.isCurrent == false { outdatedReads = rows }
     } catch {
       table.lock.release()
       throw error
     }
     reads[ObjectIdentifier(table)] = nil
     table.lock.keep()
+    let member = Member(table: table, before: TableTransaction.state(of: table), outdatedReads: outdatedReads)
     // A job that gets one of the session's own tables as an argument has to see the same rows as the session.
-    if table.waitsForWriters { table.beginPrivateVersion(after: member.before.snapshot, of: self) }
+    if table.waitsForWriters { table.beginPrivateVersion(after: member.before.savepoint, of: self) }
     places[ObjectIdentifier(table)] = members.count
     members.append(member)
   }
@@ -187,12 +188,22 @@ package final class TableTransaction {
     }
   }
 
+  /// As `EditLog.add`.
+  /// - Precondition: the table has joined.
+  func add(_ edit: RowEdit, to table: Table) throws -> Bool {
+    let change: (any DeferredChange)? = try deferredChange(of: table)
+    do { return try (change as? any EditLog)?.add(edit) ?? false } catch {
+      change?.forget()
+      throw error
+    }
+  }
+
   private func deferredChange(of table: Table) throws -> (any DeferredChange)? {
     guard let place = places[ObjectIdentifier(table)] else {
       preconditionFailure("a table changes that has not joined the transaction")
     }
     if let known = members[place].deferred { return known }
-    guard let change = try table.sink?.deferredChange(of: table, before: members[place].before.snapshot) else {
+    guard let change = try table.sink?.deferredChange(of: table, before: members[place].before.savepoint) else {
       return nil
     }
     // Sinks of different types cannot decide together.

@@ -218,7 +218,7 @@ final class VersionReplicator: ChangeSink, @unchecked Sendable {
     return next?.tag == tag ? next?.snapshot : nil
   }
 
-  func deferredChange(of table: Table, before: TableSnapshot) throws -> any DeferredChange {
+  func deferredChange(of table: Table, before: Savepoint) throws -> any DeferredChange {
     throw Table.replicatedInTransaction
   }
 }

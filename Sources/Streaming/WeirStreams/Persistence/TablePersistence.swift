@@ -100,8 +100,8 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
     try files.sync(before: offset)
   }
 
-  func deferredChange(of table: Table, before: TableSnapshot) throws -> any DeferredChange {
-    PipelineOutputs.member?.outputs.noteWrite(to: table, at: before.firstOffset + before.rowCount)
+  func deferredChange(of table: Table, before: Savepoint) throws -> any DeferredChange {
+    PipelineOutputs.member?.outputs.noteWrite(to: table, at: before.endOffset)
     return PendingRows(of: table, self)
   }
 
