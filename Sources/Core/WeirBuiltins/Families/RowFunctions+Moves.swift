@@ -52,18 +52,13 @@ extension StandardCatalog {
   @inline(never)
   private static func rowRunning(_ name: String, _ operation: BinaryOperation) -> Builtin {
     Builtin("\(name)(X)") { call in
-      let isArrayVector: Bool = call[0].vector is ArrayVector
       func allRows(_ rows: RowValues) throws -> (values: Vector, ends: [Int])? {
         guard rows.rowCount > 0 else { return nil }
-        let hasKernel: Bool = RunningRows.takes(rows.values, operation)
-        guard hasKernel || isArrayVector else { return nil }
         let lists: ArrayVector = try rows.lists()
-        let values: Vector =
-          hasKernel
-          ? try RunningRows.values(of: lists, operation) : try running(lists.values, offsets: lists.offsets, operation)
-        return (values, Array(lists.offsets.dropFirst()))
+        return (try RunningRows.values(of: lists, operation), Array(lists.offsets.dropFirst()))
       }
-      return try RowArguments.map(call, allRows: allRows) { try running($0, offsets: [0, $0.count], operation) }
+      // The kernel for one row is left only where there is no row.
+      return try RowArguments.map(call, allRows: allRows) { $0 }
     }
   }
 

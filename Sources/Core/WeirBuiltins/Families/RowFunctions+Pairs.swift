@@ -34,24 +34,4 @@ extension StandardCatalog {
     let sums: Vector = try RunningRows.values(of: ArrayVector(offsets: [0] + ends, values: products), .add)
     return try RowArguments.assembled(sums, ends: ends, like: call[0])
   }
-
-  /// Each value combined with all before it; a null repeats the previous result.
-  /// - Parameter offsets: the start of each row in `values`, and the end of the last.
-  static func running(_ values: Vector, offsets: [Int], _ operation: BinaryOperation) throws -> Vector {
-    let result = try values.emptyLike(capacity: values.count)
-    for row in 0..<offsets.count - 1 {
-      var state = Cell.null(values.type, scale: values.scale)
-      for index in offsets[row]..<offsets[row + 1] {
-        try Interruption.check(atRow: index)
-        let value = values.cell(at: index)
-        if state.isNull {
-          state = value.copy()
-        } else if !value.isNull {
-          state = try OperatorKernel.apply(operation, state, value)
-        }
-        try result.append(state)
-      }
-    }
-    return result
-  }
 }

@@ -1,19 +1,20 @@
 /// Cumulative sums, products and extremes within each row of an array vector. A null repeats the previous result, and
 /// the results have the type of the values.
 ///
-///     if RunningRows.takes(lists.values, .add) { return try RunningRows.values(of: lists, .add) }
+///     let sums: Vector = try RunningRows.values(of: lists, .add)
 package enum RunningRows {
-  /// - Parameter operation: `add`, `multiply`, `minimum` or `maximum`.
-  package static func takes(_ values: Vector, _ operation: BinaryOperation) -> Bool {
+  private static func hasLoop(_ values: Vector, _ operation: BinaryOperation) -> Bool {
     let type: ElementType = values.rowType
     if type == .bool { return operation != .add }
+    if type.isTemporal { return operation == .minimum || operation == .maximum }
     return type.isNumeric || type.isDecimal && operation != .multiply
   }
 
   /// Returns the results of all rows, row after row.
-  /// - Throws: `.overflow` for decimals. Integers wrap around.
+  /// - Parameter operation: `add`, `multiply`, `minimum` or `maximum`.
+  /// - Throws: `.overflow` for decimals, and `.type` as the operator does. Integers wrap around.
   package static func values(of lists: ArrayVector, _ operation: BinaryOperation) throws -> Vector {
-    precondition(takes(lists.values, operation), "no kernel for this type")
+    guard hasLoop(lists.values, operation) else { return try inSteps(lists.values, lists.offsets, operation) }
     let type: ElementType = lists.type
     let result: Vector
     if type.isDecimal {
@@ -37,6 +38,44 @@ package enum RunningRows {
       }
     }
     return try result.cast(to: type, scale: lists.scale)
+  }
+
+  /// Applies the operator to vectors: step `k` combines the `k`th present value of each row with the result before it.
+  /// The states of one step have one type, which may be wider than that of the values.
+  private static func inSteps(_ values: Vector, _ offsets: [Int], _ operation: BinaryOperation) throws -> Vector {
+    func isSkipped(_ position: Int) -> Bool { values.storage != .array && values.isNull(at: position) }
+    let results: Vector = try values.emptyLike(capacity: values.count)
+    // The index in `results` for each value; -1 before the first present value of a row.
+    var sources = [Int](repeating: -1, count: values.count)
+    // The remaining values of each unfinished row, and its state.
+    var rests: [Range<Int>] = try (0..<offsets.count - 1).mapRows { offsets[$0]..<offsets[$0 + 1] }
+    var states: Vector?
+    while true {
+      var kept: [Int] = []
+      var positions: [Int] = []
+      for (index, rest) in rests.enumerated() {
+        try Interruption.check(atRow: index)
+        var position: Int = rest.lowerBound
+        while position < rest.upperBound, isSkipped(position) {
+          if states != nil { sources[position] = sources[position - 1] }
+          position += 1
+        }
+        guard position < rest.upperBound else { continue }
+        sources[position] = results.count + kept.count
+        kept.append(index)
+        positions.append(position)
+      }
+      guard !kept.isEmpty else { return try results.gather(sources) }
+      rests = zip(positions, kept).map { $0 + 1..<rests[$1].upperBound }
+      var next: Vector = try values.gather(positions)
+      if let states {
+        guard let combined = try OperatorKernel.apply(operation, .vector(states.gather(kept)), .vector(next)).vector
+        else { preconditionFailure("an operator of two vectors gives a vector") }
+        next = combined
+      }
+      try results.append(contentsOf: next)
+      states = next
+    }
   }
 
   @inline(__always)
