@@ -17,13 +17,13 @@ extension RowValues {
 
   /// Returns the ranks that `RankKernel` gives for each row, in the layout of `shortRows`. It counts smaller values.
   /// - Parameter isDense: whether equal values count once. The ties method must then be `min`.
-  /// - Returns: nil for long rows, for values other than numbers and times, and for `precision` or a bad `groupCount`.
+  /// - Returns: nil for long rows, for values without an order, and for `precision` or a bad `groupCount`.
   package func countedRanks(_ options: RankOptions, isDense: Bool) throws -> (values: Vector, ends: [Int])? {
-    guard options.groupCount ?? 1 > 0, options.precision == nil, hasOrderKeys, let (all, ends) = try shortRows()
+    guard options.groupCount ?? 1 > 0, options.precision == nil, let (all, ends) = try shortRows(),
+      let keys = try orderKeys(of: all, ignoresNull: options.ignoreNull)
     else { return nil }
     let isDouble = options.groupCount == nil && (options.asPercent || options.ties == .average)
     let ties: TiesMethod = options.groupCount == nil ? options.ties : .min
-    let keys = try OrderKey.column(of: all)
     let result = try FixedVector(isDouble ? .double : .int, count: all.count)
     let source = keys.pointer(Int64.self)
     let inversion: Int64 = options.ascending ? 0 : -1

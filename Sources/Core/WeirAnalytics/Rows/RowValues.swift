@@ -85,10 +85,28 @@ package struct RowValues {
   /// The number of values in each row of a table or matrix; nil for lists.
   package var commonWidth: Int? { if case .columns(let count) = layout { count } else { nil } }
 
-  /// Whether `OrderKey` takes the values.
-  var hasOrderKeys: Bool {
-    values.storage.isFixedWidth && values.storage != .wide
-      && (values.type.isNumeric || values.type.isTemporal || values.type.isDecimal)
+  /// Returns a LONG for each of `all` that sorts as the value does.
+  /// - Parameters:
+  ///   - all: the values of all rows, in any order.
+  ///   - ignoresNull: whether the key of a null must be null. Otherwise it sorts as in `SortKernel`.
+  /// - Returns: nil for types without an order. Also for long rows of values without a key of one word, because their
+  ///   keys take a sort of all values.
+  func orderKeys(of all: Vector, ignoresNull: Bool = true) throws -> Vector? {
+    let type: ElementType = all.rowType
+    if all.storage != .wide, type.isNumeric || type.isTemporal || type.isDecimal { return try OrderKey.column(of: all) }
+    if type == .decimal128 {
+      var fits: Bool = true
+      let keys: Vector = try FixedVector.ofIntegers(.long, count: all.count) { index in
+        guard let units = DecimalElements.unscaled(all, index) else { return nil }
+        fits = fits && units.magnitude <= UInt128(Int64.max)
+        return Int64(truncatingIfNeeded: units)
+      }
+      if fits { return keys }
+    }
+    guard type.isLiteral || all.storage == .wide && type != .complex && type != .point,
+      all.count <= Self.shortWidthMax * rowCount
+    else { return nil }
+    return try RankKernel.denseRank(all, ascending: true, ignoreNull: ignoresNull, asPercent: false).longs()
   }
 
   /// Returns the rows as an array vector, which shares the values if they are stored row by row.
@@ -166,12 +184,21 @@ package struct RowValues {
     return try mapToScalars { try aggregate.whole([$0], SerialThreads()) }
   }
 
+  /// The largest or smallest value of each row.
+  package func extremes(isLargest: Bool, _ threads: any Threads) throws -> Vector {
+    guard rowCount > 0, values.storage == .symbol || values.rowType.category == .wide else {
+      return try aggregate(isLargest ? .maximum : .minimum, threads)
+    }
+    let picked: Vector = try RowPicks.pick(self, try extremePlaces(isLargest: isLargest, isLast: false))
+    // As in `mapToScalars`, the first scalar decides the type, and only a null scalar is a SYMBOL.
+    return picked.storage == .symbol && !picked.isNull(at: 0) ? try picked.cast(to: .string) : picked
+  }
+
   /// The index of the largest or smallest value in each row, as `ExtremePlace` finds it; -1 for a row without a value.
   package func extremePlaces(isLargest: Bool, isLast: Bool) throws -> Vector {
-    guard rowCount > 0, hasOrderKeys else {
+    guard rowCount > 0, let keys = try orderKeys(of: values) else {
       return try mapToScalars { .int(try ExtremePlace.find($0, isLargest: isLargest, isLast: isLast) ?? -1) }
     }
-    let keys = try OrderKey.column(of: values)
     let result = try FixedVector(.int, count: rowCount)
     let (source, target) = (keys.pointer(Int64.self), result.pointer(Int32.self))
     try Interruption.inChunks(rowCount) { start, end in

@@ -14,8 +14,8 @@ extension StandardCatalog {
     row("rowProd", .product),
     row("rowCount", .count),
     row("rowSize", .size),
-    row("rowMax", .maximum),
-    row("rowMin", .minimum),
+    rowExtreme("rowMax", isLargest: true),
+    rowExtreme("rowMin", isLargest: false),
     row("rowVar", .variance),
     row("rowVarp", .populationVariance),
     row("rowStd", .standardDeviation),
@@ -44,6 +44,13 @@ extension StandardCatalog {
   private static func row(_ name: String, _ aggregate: Aggregate) -> Builtin {
     Builtin("\(name)(args...)", rowwiseFrom: 2) { call in
       .vector(try RowArguments.rows(call).aggregate(aggregate, call.session.host.threads))
+    }
+  }
+
+  @inline(never)
+  private static func rowExtreme(_ name: String, isLargest: Bool) -> Builtin {
+    Builtin("\(name)(args...)", rowwiseFrom: 2) { call in
+      .vector(try RowArguments.rows(call).extremes(isLargest: isLargest, call.session.host.threads))
     }
   }
 
