@@ -7,18 +7,44 @@ import WeirTables
 package struct ValuePairs {
   package private(set) var x: [Double] = []
   package private(set) var y: [Double] = []
+  /// Working memory, which the rows of array vectors share.
+  private var order: [Int] = []
+  private var spare: [Double] = []
 
   /// - Throws: `.shape` when the columns differ in length, `.type` when one is not numeric.
   package init(_ left: Vector, _ right: Vector) throws {
     guard left.count == right.count else {
       throw KernelError.shape("the vectors differ in length: \(left.count) and \(right.count)")
     }
-    let lefts = try Numbers.doubles(left)
-    let rights = try Numbers.doubles(right)
-    let (a, b) = (lefts.pointer(Double.self), rights.pointer(Double.self))
-    x.reserveCapacity(left.count)
-    y.reserveCapacity(left.count)
-    try Interruption.inChunks(left.count) { start, end in
+    try load(try Numbers.doubles(left), try Numbers.doubles(right), 0..<left.count)
+  }
+
+  private init() {}
+
+  /// Returns a statistic of each row of two array vectors, as DOUBLE.
+  /// - Precondition: both have the same offsets.
+  package static func measure(
+    _ left: ArrayVector, _ right: ArrayVector, _ statistic: (inout ValuePairs) throws -> Double
+  ) throws -> Vector {
+    let offsets: [Int] = left.offsets
+    precondition(offsets == right.offsets, "the rows have equal lengths")
+    let (lefts, rights) = (try Numbers.doubles(left.values), try Numbers.doubles(right.values))
+    let result = try FixedVector(.double, count: left.count)
+    var pairs = ValuePairs()
+    for row in 0..<left.count {
+      try pairs.load(lefts, rights, offsets[row]..<offsets[row + 1])
+      result.pointer(Double.self)[row] = try statistic(&pairs)
+    }
+    return result
+  }
+
+  private mutating func load(_ lefts: FixedVector, _ rights: FixedVector, _ rows: Range<Int>) throws {
+    let (a, b) = (lefts.pointer(Double.self) + rows.lowerBound, rights.pointer(Double.self) + rows.lowerBound)
+    x.removeAll(keepingCapacity: true)
+    y.removeAll(keepingCapacity: true)
+    x.reserveCapacity(rows.count)
+    y.reserveCapacity(rows.count)
+    try Interruption.inChunks(rows.count) { start, end in
       for row in start..<end where !a[row].isNull && !b[row].isNull {
         x.append(a[row])
         y.append(b[row])
@@ -36,6 +62,9 @@ package struct ValuePairs {
   }
 
   package var euclideanDistance: Double { count == 0 ? .null : sum { ($0 - $1) * ($0 - $1) }.squareRoot() }
+
+  /// The sum of the squares of `x`, with `y` as their weights.
+  package var weightedSumOfSquares: Double { sum { $0 * $0 * $1 } }
 
   /// The Tanimoto distance: 1 less the ratio of intersection to union.
   package var tanimotoDistance: Double {
@@ -56,34 +85,36 @@ package struct ValuePairs {
     return moments.correlation
   }
 
-  /// Spearman's rank correlation; equal values get the mean of their ranks.
-  package func spearman() throws -> Double {
-    var ranks = self
-    ranks.x = try Self.averageRanks(x)
-    ranks.y = try Self.averageRanks(y)
-    return ranks.correlation
+  /// Spearman's rank correlation; equal values get the mean of their ranks. The ranks replace the values.
+  package mutating func spearman() throws -> Double {
+    try Self.replaceByAverageRanks(&x, spare: &spare)
+    try Self.replaceByAverageRanks(&y, spare: &spare)
+    return correlation
   }
 
-  private static func averageRanks(_ values: [Double]) throws -> [Double] {
+  private static func replaceByAverageRanks(_ values: inout [Double], spare: inout [Double]) throws {
     guard values.count > RowValues.shortWidthMax else {
-      return values.map { value in
-        Double(values.reduce(-1) { $0 &+ ($1 < value ? 2 : $1 == value ? 1 : 0) }) / 2
-      }
+      spare.removeAll(keepingCapacity: true)
+      for value in values { spare.append(Double(values.reduce(-1) { $0 &+ ($1 < value ? 2 : $1 == value ? 1 : 0) }) / 2) }
+      return swap(&values, &spare)
     }
     var options = RankOptions()
     options.ties = .average
-    return try Numbers.array(try RankKernel.rank(try Numbers.vector(values), options))
+    values = try Numbers.array(try RankKernel.rank(try Numbers.vector(values), options))
   }
 
-  /// Kendall's tau-b, which corrects for ties.
-  package var kendall: Double {
+  /// Kendall's tau-b, which corrects for ties. It overwrites the values.
+  package mutating func kendall() -> Double {
     // Sorted by x, each pair that a sort by y exchanges is discordant (Knight, 1966).
-    let order = x.indices.sortedInline { (x[$0], y[$0]) < (x[$1], y[$1]) }
-    var sorted = order.map { y[$0] }
+    order.removeAll(keepingCapacity: true)
+    order += x.indices
+    order.sortInline { [x, y] in (x[$0], y[$0]) < (x[$1], y[$1]) }
+    spare.removeAll(keepingCapacity: true)
+    for row in order { spare.append(y[row]) }
     let tiesX = ValuePairs.tiedPairs(count) { x[order[$0]] == x[order[$1]] }
-    let tiesXY = ValuePairs.tiedPairs(count) { x[order[$0]] == x[order[$1]] && y[order[$0]] == y[order[$1]] }
-    let discordant = ValuePairs.sortCountingExchanges(&sorted)
-    let tiesY = ValuePairs.tiedPairs(count) { sorted[$0] == sorted[$1] }
+    let tiesXY = ValuePairs.tiedPairs(count) { x[order[$0]] == x[order[$1]] && spare[$0] == spare[$1] }
+    let discordant = ValuePairs.sortCountingExchanges(&spare, merged: &y)
+    let tiesY = ValuePairs.tiedPairs(count) { spare[$0] == spare[$1] }
     let pairs = Double(count) * Double(count - 1) / 2
     let untied = (pairs - tiesX) * (pairs - tiesY)
     return untied == 0 ? .null : (pairs - tiesX - tiesY + tiesXY - 2 * discordant) / untied.squareRoot()
@@ -100,10 +131,10 @@ package struct ValuePairs {
   }
 
   /// Merge sort.
+  /// - Parameter merged: working memory of the same length.
   /// - Returns: the pairs that stood in the wrong order.
-  private static func sortCountingExchanges(_ values: inout [Double]) -> Double {
+  private static func sortCountingExchanges(_ values: inout [Double], merged: inout [Double]) -> Double {
     var exchanges = 0.0
-    var merged = values
     var width = 1
     while width < values.count {
       for start in stride(from: 0, to: values.count, by: 2 * width) {
@@ -128,15 +159,19 @@ package struct ValuePairs {
 }
 
 package enum Association {
-  /// Mutual information in nats. A null equals no value, not even another null.
-  package static func mutualInformation(_ left: Vector, _ right: Vector) throws -> Double {
-    guard left.count == right.count else {
-      throw KernelError.shape("the vectors differ in length: \(left.count) and \(right.count)")
-    }
-    guard left.count > 0 else { return .null }
+  /// Mutual information in nats, for each range of rows. A null equals no value, not even another null.
+  /// - Parameter offsets: the start of each range, and the end of the last.
+  /// - Precondition: the vectors have equal length.
+  package static func mutualInformation(_ left: Vector, _ right: Vector, offsets: [Int]) throws -> [Double] {
+    precondition(left.count == right.count, "the vectors have equal length")
     let x = try distinctIds(left)
     let y = try distinctIds(right)
-    return entropy(x) + entropy(y) - entropy(try ElementPositions.firstEqualRows(x, y))
+    let joint = try ElementPositions.firstEqualRows(x, y)
+    var entropy = Entropy(idCount: left.count)
+    return try (0..<offsets.count - 1).mapRows { range -> Double in
+      let rows: Range<Int> = offsets[range]..<offsets[range + 1]
+      return rows.isEmpty ? .null : entropy.of(x[rows]) + entropy.of(y[rows]) - entropy.of(joint[rows])
+    }
   }
 
   /// Returns the index of the first element with the same text for each element, and its own index for a null.
@@ -162,17 +197,28 @@ package enum Association {
     return ids
   }
 
-  /// - Parameter ids: row indices.
-  private static func entropy(_ ids: [Int]) -> Double {
-    var counts = [Int](repeating: 0, count: ids.count)
-    for id in ids { counts[id] += 1 }
-    counts.removeAll { $0 == 0 }
-    // Sorted, so that the last digits do not depend on the order of the rows.
-    counts.sort()
-    let total = Double(ids.count)
-    return counts.reduce(0) { entropy, count in
-      let share = Double(count) / total
-      return entropy - share * log(share)
+  /// Computes the entropies of lists of ids in one working memory.
+  private struct Entropy {
+    /// By id; all zero between two lists.
+    private var tallies: [Int]
+    private var counts: [Int] = []
+
+    init(idCount: Int) { tallies = [Int](repeating: 0, count: idCount) }
+
+    mutating func of(_ ids: ArraySlice<Int>) -> Double {
+      for id in ids { tallies[id] += 1 }
+      counts.removeAll(keepingCapacity: true)
+      for id in ids where tallies[id] > 0 {
+        counts.append(tallies[id])
+        tallies[id] = 0
+      }
+      // Sorted, so that the last digits do not depend on the order of the rows.
+      counts.sort()
+      let total = Double(ids.count)
+      return counts.reduce(0) { entropy, count in
+        let share = Double(count) / total
+        return entropy - share * log(share)
+      }
     }
   }
 

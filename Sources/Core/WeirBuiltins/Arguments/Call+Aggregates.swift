@@ -23,9 +23,7 @@ extension Call {
   /// An aggregate of the first two arguments, whatever their form.
   func pairAggregate(_ aggregate: Aggregate) throws -> Cell {
     let threads = session.host.threads
-    if let x = self[0].vector as? ArrayVector, let y = self[1].vector as? ArrayVector, x.count > 0,
-      x.offsets == y.offsets, Numbers.canRead(x.values), Numbers.canRead(y.values)
-    {
+    if let (x, y) = PairAxis.numberLists(self) {
       return .vector(try PairedRows(RowValues(lists: x), RowValues(lists: y)).aggregate(aggregate, threads))
     }
     let name = name

@@ -13,6 +13,20 @@ enum PairAxis {
     try withoutActuallyEscaping(kernel) { try apply(call, first, second, Kernel($0)) }
   }
 
+  /// The first two arguments, if they are array vectors whose rows have equal lengths. A kernel for all rows then
+  /// replaces the calls of `apply`, which makes two vectors for each row.
+  static func lists(_ call: borrowing Call) -> (x: ArrayVector, y: ArrayVector)? {
+    guard let x = call[0].vector as? ArrayVector, let y = call[1].vector as? ArrayVector, x.count > 0,
+      x.offsets == y.offsets, x.values.count == y.values.count, !x.values.storage.isNested, !y.values.storage.isNested
+    else { return nil }
+    return (x, y)
+  }
+
+  /// The same where both have numbers.
+  static func numberLists(_ call: borrowing Call) -> (x: ArrayVector, y: ArrayVector)? {
+    lists(call).flatMap { Numbers.canRead($0.x.values) && Numbers.canRead($0.y.values) ? $0 : nil }
+  }
+
   /// For a closure, the compiler would copy all that follows for each function.
   private final class Kernel {
     let run: (Vector, Vector) throws -> Cell

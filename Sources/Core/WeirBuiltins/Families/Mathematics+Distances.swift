@@ -59,11 +59,11 @@ extension StandardCatalog {
     },
     Builtin("vectorNorm(x, [ord], [axis], [keepDims])") { call in try vectorNorm(call) },
     Builtin("wsum2(X, Y)", isAggregate: true) { call in
-      try naming(call.name) {
-        try PairAxis.apply(call) { x, y in
-          let (values, weights) = (try doubles(x), try doubles(y))
-          return .double(zip(values, weights).reduce(0) { $1.0.isNull || $1.1.isNull ? $0 : $0 + $1.0 * $1.0 * $1.1 })
-        }
+      if let (x, y) = PairAxis.numberLists(call) {
+        return .vector(try ValuePairs.measure(x, y) { $0.weightedSumOfSquares })
+      }
+      return try naming(call.name) {
+        try PairAxis.apply(call) { .double(try ValuePairs($0.doubles(), $1.doubles()).weightedSumOfSquares) }
       }
     }.merging(by: .again("wsum2(X, Y)", "sum(part)", columns: 2)),
   ]

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirTables
 
@@ -29,10 +30,10 @@ extension StandardCatalog {
     place("imaxLast", isLargest: true, isLast: true),
     place("iminLast", isLargest: false, isLast: true),
     Builtin("atImax(location, value)", isAggregate: true) { call in
-      try PairAxis.apply(call) { try element(of: $1, at: $0, isLargest: true) }
+      try atExtreme(call, isLargest: true)
     }.merging(by: .element("atImax", at: "max")).grouping { try elements($0, at: .maximum, $1) },
     Builtin("atImin(location, value)", isAggregate: true) { call in
-      try PairAxis.apply(call) { try element(of: $1, at: $0, isLargest: false) }
+      try atExtreme(call, isLargest: false)
     }.merging(by: .element("atImin", at: "min")).grouping { try elements($0, at: .minimum, $1) },
   ]
 
@@ -74,6 +75,17 @@ extension StandardCatalog {
     Builtin("\(name)(X)", axis: .aggregate) { call in
       .int(try ExtremePlace.find(try call.aggregateColumn(0), isLargest: isLargest, isLast: isLast) ?? -1)
     }.merging(by: .position(name, of: isLargest ? "max" : "min")).using(by: .measuring)
+  }
+
+  private static func atExtreme(_ call: borrowing Call, isLargest: Bool) throws -> Cell {
+    guard let (locations, values) = PairAxis.lists(call) else {
+      return try PairAxis.apply(call) { try element(of: $1, at: $0, isLargest: isLargest) }
+    }
+    let indices: Vector = try RowValues(lists: locations).extremePlaces(isLargest: isLargest, isLast: false)
+    let picked: Vector = try RowPicks.pick(RowValues(lists: values), indices)
+    // The type is that of the scalars of `element`, and only a null scalar is a SYMBOL.
+    let hasStrings: Bool = picked.storage == .symbol && (0..<picked.count).contains { !picked.isNull(at: $0) }
+    return .vector(hasStrings ? try picked.cast(to: .string) : picked)
   }
 
   private static func element(of values: Vector, at location: Vector, isLargest: Bool) throws -> Cell {

@@ -61,10 +61,13 @@ extension StandardCatalog {
       try $0.spearman()
     },
     distance("kendall") {
-      $0.kendall
+      $0.kendall()
     },
     Builtin("mutualInfo(X, Y)", aliases: ["infoGain"], isAggregate: true) { call in
-      try PairAxis.apply(call) { .double(try Association.mutualInformation($0, $1)) }
+      if let (x, y) = PairAxis.lists(call) {
+        return .vector(try Numbers.vector(try Association.mutualInformation(x.values, y.values, offsets: x.offsets)))
+      }
+      return try PairAxis.apply(call) { .double(try Association.mutualInformation($0, $1, offsets: [0, $0.count])[0]) }
     },
     Builtin("autocorr(X, lag)", axis: .aggregate) { call in
       let lag = try call.int(1)
@@ -87,26 +90,46 @@ extension StandardCatalog {
   ]
 
   @inline(never)
-  private static func distance(_ name: String, _ value: @escaping @Sendable (ValuePairs) throws -> Double) -> Builtin {
+  private static func distance(
+    _ name: String, _ value: @escaping @Sendable (inout ValuePairs) throws -> Double
+  ) -> Builtin {
     Builtin("\(name)(X, Y)", isAggregate: true) { call in
-      try PairAxis.apply(call) { .double(try value(try ValuePairs($0, $1))) }
+      if let (x, y) = PairAxis.numberLists(call) { return .vector(try ValuePairs.measure(x, y, value)) }
+      return try PairAxis.apply(call) { x, y in
+        var pairs = try ValuePairs(x, y)
+        return .double(try value(&pairs))
+      }
     }
   }
 
   /// An aggregate of `X` over the rows where both arguments have a value.
   private static func ofBothPresent(_ call: borrowing Call, _ aggregate: Aggregate) throws -> Cell {
-    let threads = call.session.host.threads
-    return try PairAxis.apply(call) { x, y in
-      let rows = try (0..<x.count).filterRows { !x.isNull(at: $0) && !y.isNull(at: $0) }
-      return try aggregate.whole([try x.gather(rows)], threads)
+    if let (x, y) = PairAxis.numberLists(call), case let offsets = x.offsets,
+      (0..<x.count).allSatisfy({ offsets[$0 + 1] - offsets[$0] <= RowRanges.separateRowsMax })
+    {
+      let rows: [Int] = try bothPresent(x.values, y.values)
+      var kept: Int = 0
+      let keptOffsets: [Int] = offsets.map { offset in
+        while kept < rows.count, rows[kept] < offset { kept += 1 }
+        return kept
+      }
+      if let result = try aggregate.byRange([try x.values.gather(rows)], RowRanges(separateAt: keptOffsets)) {
+        return .vector(result)
+      }
     }
+    let threads = call.session.host.threads
+    return try PairAxis.apply(call) { try aggregate.whole([try $0.gather(try bothPresent($0, $1))], threads) }
+  }
+
+  private static func bothPresent(_ x: Vector, _ y: Vector) throws -> [Int] {
+    try (0..<x.count).filterRows { !x.isNull(at: $0) && !y.isNull(at: $0) }
   }
 
   private static func crossStat(_ x: Vector, _ y: Vector, _ session: SessionContext) throws -> AnyVector {
     guard x.count == y.count else {
       throw KernelError.shape("crossStat: the vectors differ in length: \(x.count) and \(y.count)")
     }
-    let rows = try (0..<x.count).filterRows { !x.isNull(at: $0) && !y.isNull(at: $0) }
+    let rows = try bothPresent(x, y)
     let (left, right) = (try x.gather(rows), try y.gather(rows))
     let threads = session.host.threads
     let result = AnyVector(capacity: 6)
