@@ -85,6 +85,8 @@ package enum KeyHash {
         .hasSameBytes(as: key.unsafeObject(as: StringObject.self).value)
     case .string where key.heapKind == .string:
       equals(keys, row, text: key.unsafeObject(as: StringObject.self).value)
+    // Objects are equal only if they are identical, and a row is no object.
+    case .array: false
     default: equals(keys.cell(at: row), key)
     }
   }
