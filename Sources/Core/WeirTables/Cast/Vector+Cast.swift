@@ -113,10 +113,7 @@ extension Vector {
   private func texts(as type: ElementType) throws -> Vector {
     guard type != .symbol else {
       let result = try Vector.empty(type, capacity: count)
-      for index in 0..<count {
-        try Interruption.check(atRow: index)
-        try result.append(.string(text(at: index)))
-      }
+      try result.append(contentsOf: storage == .string ? self : texts(as: .string))
       return result
     }
     if let strings = self as? StringVector {

@@ -71,6 +71,16 @@ package final class SymbolDictionary: @unchecked Sendable {
     return find(text, hash: hash) ?? add(text, hash: hash)
   }
 
+  /// The same for the bytes of a string. Only a string that is missing becomes an object.
+  func code(adding bytes: TextBytes) -> Int32 {
+    guard !bytes.isEmpty else { return 0 }
+    let known: Int32? = index.find(hash: KeyHash.hash(bytes)) { code in
+      var symbol: String = text(of: code)
+      return symbol.withUTF8 { ByteOrder.equal($0, bytes) }
+    }
+    return known ?? code(adding: String(decoding: bytes, as: UTF8.self))
+  }
+
   @inline(never)
   private func add(_ text: String, hash: UInt64) -> Int32 {
     adding.withLock { _ in

@@ -125,12 +125,15 @@ package final class SymbolVector: Vector, @unchecked Sendable {
         target.update(from: source, count: added)
       }
     } else {
-      let strings = try symbols ?? other.converted(to: .string, scale: 0)
+      let texts: Vector = try symbols ?? other.converted(to: .string, scale: 0)
+      let strings: StringVector? = texts.storage == .string ? unsafeDowncast(texts, to: StringVector.self) : nil
       let longer = codes.sharingHeader()
       let target = try longer.extend(added).assumingMemoryBound(to: Int32.self)
       for row in 0..<added {
         try Interruption.check(atRow: row)
-        target[row] = dictionary.code(adding: symbols?.symbol(at: row) ?? strings.text(at: row))
+        target[row] =
+          strings.map { dictionary.code(adding: $0.bytes(at: row)) }
+          ?? dictionary.code(adding: symbols?.symbol(at: row) ?? texts.text(at: row))
       }
       codes.become(longer)
     }
