@@ -32,6 +32,7 @@ extension Vector {
       return result
     }
     if type.isDecimal, self.type.isNumeric, storage.isFixedWidth { return try decimals(type, scale: scale) }
+    if type.isDecimal, rowType.isTemporal { return try longs().decimals(type, scale: scale) }
     if type == .symbol, storage == .string || storage.isFixedWidth, count >= groupingChunkRows {
       return try (storage == .string ? self : texts(as: .string)).distinctTextsAsSymbols()
     }
