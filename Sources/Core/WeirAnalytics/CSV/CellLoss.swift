@@ -87,7 +87,7 @@ package enum CellLoss: Int, CaseIterable {
       self = isCut ? .cut : .rounded
     } else {
       guard !isPlain else { return nil }
-      self = Loss.dropsDigits(of: String(decoding: bytes, as: UTF8.self), as: type) ? .unfit : .cut
+      self = Loss.dropsDigits(of: bytes, as: type) ? .unfit : .cut
     }
   }
 

@@ -218,7 +218,7 @@ struct JSONColumn {
       : type.category == .integral && type != .char && text.utf8.contains { $0 > 57 || $0 == UInt8(ascii: ",") }
     let loss: CellLoss? =
       try isCut && !isNull
-      ? Loss.dropsDigits(of: text, as: type) ? .unfit : .cut
+      ? text.withUTF8 { Loss.dropsDigits(of: $0, as: type) } ? .unfit : .cut
       : text.withUTF8 { try CellLoss($0, isNull: isNull, as: type, scale: scale, pattern: pattern) }
     if let loss { count(loss, value) }
     return cell

@@ -61,11 +61,10 @@ extension Cell {
     if type == .any { return copy() }
     guard isScalar else { throw KernelError.type("a \(form) of \(own.name) cannot be converted to \(type.name)") }
     if isNull { return convertedNull(type, scale: scale) }
-    if let string = stringValue {
+    if var string = stringValue {
       guard !type.isLiteral else { return .literal(string, type) }
-      let parsed: Cell = try ScalarParser.parse(string, as: type, scale: scale)
-      guard type.isFloating, parsed.isNull, ScalarParser.spellsNaN(string) else { return parsed }
-      return Cell.double(.nan).convertedNull(type, scale: 0)
+      string.makeContiguousUTF8()
+      return try string.utf8.span.withUnsafeBufferPointer { try ScalarParser.cast($0, to: type, scale: scale) }
     }
     switch type.category {
     case .logical:

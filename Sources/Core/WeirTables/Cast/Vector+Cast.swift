@@ -174,11 +174,11 @@ extension StringVector {
     if type.category == .integral, type != .char {
       return try FixedVector.ofIntegers(type, count: count) { ScalarParser.leadingInteger(bytes(at: $0)) }
     }
-    if type == .duration {
+    if type == .duration || type == .bool || type == .char {
       let result = try Vector.empty(type, capacity: count)
       for row in 0..<count {
         try Interruption.check(atRow: row)
-        try result.append(ScalarParser.duration(bytes(at: row)))
+        try result.append(try ScalarParser.cast(bytes(at: row), to: type))
       }
       return result
     }
@@ -208,7 +208,7 @@ extension StringVector {
       for row in 0..<count {
         try Interruption.check(atRow: row)
         let short: Double? = ScalarParser.shortDecimal(bytes(at: row))
-        try result.append(try short.map { .float(Float($0)) } ?? cell(at: row).castScalar(to: .float))
+        try result.append(try short.map { .float(Float($0)) } ?? ScalarParser.cast(bytes(at: row), to: .float))
       }
       return result
     }
@@ -217,7 +217,8 @@ extension StringVector {
     let target = result.pointer(Double.self)
     for row in 0..<count {
       try Interruption.check(atRow: row)
-      target[row] = try ScalarParser.shortDecimal(bytes(at: row)) ?? cell(at: row).castScalar(to: .double).rawDouble
+      let text: TextBytes = bytes(at: row)
+      target[row] = try ScalarParser.shortDecimal(text) ?? ScalarParser.cast(text, to: .double).rawDouble
     }
     return result
   }

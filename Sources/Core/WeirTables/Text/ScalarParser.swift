@@ -5,31 +5,44 @@ package enum ScalarParser {
   /// A string that cannot be parsed gives the null of `type`.
   /// - Throws: `.type` for types without a text form.
   package static func parse(_ text: String, as type: ElementType, scale: Int = 0) throws -> Cell {
+    guard !type.isLiteral else { return .literal(text, type) }
     var text = text
     text.makeContiguousUTF8()
-    return try text.utf8.span.withUnsafeBufferPointer { buffer in
-      switch type.category {
-      case .logical: return boolean(buffer)
-      case .integral: return type == .char ? try character(buffer) : integer(buffer, type)
-      case .floating: return number(text, type)
-      case .temporal: return TemporalParser.parse(buffer, as: type).map { .integer($0, type) } ?? .null(type)
-      case .literal: return .literal(text, type)
-      case .decimal: return try decimal(buffer, type, scale: scale)
-      case .wide: return WideParser.parse(buffer, as: type).map { .wide($0, type) } ?? .null(type)
-      case .duration: return duration(buffer)
-      default: throw KernelError.type("a STRING cannot be converted to \(type.name)")
-      }
+    return try text.utf8.span.withUnsafeBufferPointer { try parse($0, type, scale: scale) }
+  }
+
+  /// Parses as `parse` does, but keeps NaN, which the loaders of files read as null.
+  /// - Precondition: `type` is no type of strings.
+  static func cast(_ bytes: TextBytes, to type: ElementType, scale: Int = 0) throws -> Cell {
+    let parsed: Cell = try parse(bytes, type, scale: scale)
+    guard type.isFloating, parsed.isNull, spellsNaN(bytes) else { return parsed }
+    return Cell.double(.nan).convertedNull(type, scale: 0)
+  }
+
+  private static func parse(_ bytes: TextBytes, _ type: ElementType, scale: Int) throws -> Cell {
+    switch type.category {
+    case .logical: return boolean(bytes)
+    case .integral: return type == .char ? try character(bytes) : integer(bytes, type)
+    case .floating: return number(bytes, type)
+    case .temporal: return TemporalParser.parse(bytes, as: type).map { .integer($0, type) } ?? .null(type)
+    case .decimal: return try decimal(bytes, type, scale: scale)
+    case .wide: return WideParser.parse(bytes, as: type).map { .wide($0, type) } ?? .null(type)
+    case .duration: return duration(bytes)
+    default: throw KernelError.type("a STRING cannot be converted to \(type.name)")
     }
   }
 
+  /// Whether a string is a word in any case.
+  /// - Parameter word: in lower case.
+  static func spells(_ bytes: TextBytes, _ word: StaticString) -> Bool {
+    bytes.count == word.utf8CodeUnitCount && bytes.indices.allSatisfy { bytes[$0] | 32 == word.utf8Start[$0] }
+  }
+
   private static func boolean(_ bytes: UnsafeBufferPointer<UInt8>) -> Cell {
-    switch String(decoding: bytes, as: UTF8.self).lowercased() {
-    case "true": return .bool(true)
-    case "false": return .bool(false)
-    default:
-      guard let value = leadingInteger(bytes) else { return .null(.bool) }
-      return .bool(value != 0)
-    }
+    if spells(bytes, "true") { return .bool(true) }
+    if spells(bytes, "false") { return .bool(false) }
+    guard let value = leadingInteger(bytes) else { return .null(.bool) }
+    return .bool(value != 0)
   }
 
   /// One byte is the character itself, more are its code, none is null.
@@ -88,21 +101,26 @@ package enum ScalarParser {
     return digits == 0 ? nil : Double(mantissa) / (isNegative ? -divisor : divisor)
   }
 
-  private static func number(_ text: String, _ type: ElementType) -> Cell {
+  private static func number(_ bytes: TextBytes, _ type: ElementType) -> Cell {
     var value = 0.0
-    let consumed = text.withCString { start -> Int in
-      var end: UnsafeMutablePointer<CChar>?
-      value = strtod(start, &end)
-      return end.map { UnsafePointer($0) - start } ?? 0
+    // `strtod` needs a zero after the bytes.
+    let consumed = withUnsafeTemporaryAllocation(of: UInt8.self, capacity: bytes.count + 1) { copy -> Int in
+      guard let start = copy.baseAddress else { return 0 }
+      bytes.copy(to: start)
+      start[bytes.count] = 0
+      return start.withMemoryRebound(to: CChar.self, capacity: copy.count) { start in
+        var end: UnsafeMutablePointer<CChar>?
+        value = strtod(start, &end)
+        return end.map { $0 - start } ?? 0
+      }
     }
     guard consumed > 0, !value.isNaN else { return .null(type) }
     return type == .float ? .float(Float(value)) : .double(value)
   }
 
-  /// Whether a text is `nan` in any case, also with a sign and with blanks around it. `parse` reads it as null, as the
-  /// loaders of files need it.
-  static func spellsNaN(_ text: String) -> Bool {
-    var word: Substring.UTF8View = text[...].utf8.drop { $0 <= 32 }
+  /// Whether a string is `nan` in any case, also with a sign and with blanks around it.
+  private static func spellsNaN(_ bytes: TextBytes) -> Bool {
+    var word: Slice<TextBytes> = bytes.drop { $0 <= 32 }
     if word.first == UInt8(ascii: "-") || word.first == UInt8(ascii: "+") { word = word.dropFirst() }
     return word.prefix(3).elementsEqual("nan".utf8) { $0 | 32 == $1 } && word.dropFirst(3).allSatisfy { $0 <= 32 }
   }
@@ -110,6 +128,7 @@ package enum ScalarParser {
   /// `1.23E5` as `123000`; nil for a number without an exponent.
   private static func withoutExponent(_ bytes: UnsafeBufferPointer<UInt8>) -> [UInt8]? {
     guard let mark = bytes.firstIndex(where: { $0 | 0x20 == UInt8(ascii: "e") }),
+      bytes[(mark + 1)...].dropFirst().allSatisfy({ $0 &- 48 <= 9 }),
       let exponent = Int(String(decoding: bytes[(mark + 1)...], as: UTF8.self)), (-100...100).contains(exponent)
     else { return nil }
     let sign = bytes.prefix { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "+") }
@@ -169,7 +188,7 @@ package enum ScalarParser {
     return negative ? -value : value
   }
 
-  static func duration(_ bytes: UnsafeBufferPointer<UInt8>) -> Cell {
+  private static func duration(_ bytes: UnsafeBufferPointer<UInt8>) -> Cell {
     let split = bytes.firstIndex { !($0 &- 48 <= 9 || $0 == UInt8(ascii: "-")) } ?? bytes.count
     guard let count = Int32(String(decoding: bytes[..<split], as: UTF8.self)),
       let value = Duration(count: count, unitText: String(decoding: bytes[split...], as: UTF8.self))

@@ -189,7 +189,8 @@ package struct LossCount {
         !isCast
           && !(type == .char && values.type.category == .integral
             && (128...255).contains(values.cell(at: row).rawInteger))
-      case .cutString: Loss.dropsDigits(of: values.text(at: row), as: type)
+      case .cutString:
+        TextReader(FlatOperand(values, isScalar: false)).withBytes(row) { Loss.dropsDigits(of: $0, as: type) }
       default: refusesFractions
       }
     for index in found.indices where found[index].kind == kind && found[index].isRefused == isRefused {

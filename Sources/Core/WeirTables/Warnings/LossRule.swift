@@ -82,9 +82,7 @@ enum LossRule {
     var rest: Slice<UnsafeBufferPointer<UInt8>> = text.drop { $0 <= 32 }
     while let last = rest.last, last <= 32 { rest.removeLast() }
     let bytes: UnsafeBufferPointer<UInt8> = UnsafeBufferPointer(rebasing: rest)
-    func spells(_ word: StaticString) -> Bool {
-      bytes.count == word.utf8CodeUnitCount && bytes.indices.allSatisfy { bytes[$0] | 32 == word.utf8Start[$0] }
-    }
+    func spells(_ word: StaticString) -> Bool { ScalarParser.spells(bytes, word) }
     if givesNull {
       return bytes.isEmpty || spells("na") || spells("n/a") || spells("null") || spells("nan") || spells("none")
         || spells("nat") || spells("-nan") || spells("+nan") ? nil : .lostValue
@@ -98,8 +96,8 @@ enum LossRule {
 
 extension Loss {
   /// Whether digits follow the number that a string begins with, as in `1,234.5`. A fraction belongs to that number.
-  package static func dropsDigits(of text: String, as type: ElementType) -> Bool {
-    var rest: Substring.UTF8View = text[...].utf8.drop { $0 <= 32 }
+  package static func dropsDigits(of text: TextBytes, as type: ElementType) -> Bool {
+    var rest: Slice<TextBytes> = text.drop { $0 <= 32 }
     func skip(_ marks: String) -> Bool {
       guard let first = rest.first, marks.utf8.contains(first) else { return false }
       rest = rest.dropFirst()
