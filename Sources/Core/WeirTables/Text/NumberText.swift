@@ -68,11 +68,24 @@ package enum NumberText {
         return write(millionths: millionths, isNegative: value < 0, to: bytes)
       }
     }
-    var text = shortest(value)
-    return text.withUTF8 { text in
-      _ = bytes.update(fromContentsOf: text)
-      return text.count
+    var output = BufferOutput(bytes: bytes)
+    if value.isFinite { value.write(to: &output) } else { output.write(shortest(value)) }
+    let end: Int = output.count
+    return bytes[end - 2] == UInt8(ascii: ".") && bytes[end - 1] == UInt8(ascii: "0") ? end - 2 : end
+  }
+
+  /// Receives the digits of a number without the `String` of `description`, which is an object beyond 15 bytes.
+  private struct BufferOutput: TextOutputStream {
+    let bytes: UnsafeMutableBufferPointer<UInt8>
+    var count: Int = 0
+
+    mutating func write(_ text: String) {
+      var text: String = text
+      text.withUTF8 { _writeASCII($0) }
     }
+
+    // The standard library prefers this requirement of `TextOutputStream` to `write`.
+    mutating func _writeASCII(_ text: TextBytes) { count = bytes[count...].update(fromContentsOf: text) }
   }
 
   private static func write(millionths: Int64, isNegative: Bool, to bytes: UnsafeMutableBufferPointer<UInt8>) -> Int {
