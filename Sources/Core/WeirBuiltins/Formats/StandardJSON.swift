@@ -29,11 +29,15 @@ enum StandardJSON {
   private static func members(_ vector: Vector) throws -> StringVector {
     try ValueWalk.check()
     let type: ElementType = vector.type
-    let isText: Bool = !vector.storage.isNested && (type.isLiteral || type.isTemporal)
+    let isNumber: Bool = type == .long || type == .double || type.isDecimal
+    let isText: Bool = !vector.storage.isNested && (type.isLiteral || type.isTemporal || isNumber)
     let texts: StringVector? = try isText ? vector as? StringVector ?? vector.cast(to: .string) as? StringVector : nil
     return try StringVector.written(count: vector.count) { row, bytes in
       guard vector.storage.isNested || !vector.isNull(at: row) || type.isLiteral else { return bytes += "null".utf8 }
-      guard let texts else { return bytes += try text(vector.cell(at: row)).utf8 }
+      guard let texts, type != .double || vector.pointer(Double.self)[row].isFinite else {
+        return bytes += try text(vector.cell(at: row)).utf8
+      }
+      guard !isNumber else { return bytes += texts.bytes(at: row) }
       let start: Int = bytes.count
       JSONWriter.write(to: &bytes) { $0.string(texts.bytes(at: row)) }
       guard type.isTemporal, let mark = bytes[start...].firstIndex(of: UInt8(ascii: "T")) else { return }

@@ -42,21 +42,47 @@ package struct TypedJSON {
   private func list(_ parts: [String]) -> String { "[" + parts.joined(separator: ",") + "]" }
 
   private func record(_ name: String, _ form: String, _ type: String?, _ size: Int, _ value: String) -> String {
-    let typeMember = type.map { ",\"type\":\"\($0)\"" } ?? ""
-    return
-      "{\"name\":\(JSONDisplay.string(name)),\"form\":\"\(form)\"\(typeMember),\"size\":\"\(size)\",\"value\":\(value)}"
+    "\(head(name, form, type))\(size)\(Self.valueKey)\(value)}"
   }
+
+  /// The start of a record, up to its size.
+  private func head(_ name: String, _ form: String, _ type: String?) -> String {
+    let typeMember = type.map { ",\"type\":\"\($0)\"" } ?? ""
+    return "{\"name\":\(JSONDisplay.string(name)),\"form\":\"\(form)\"\(typeMember),\"size\":\""
+  }
+
+  /// The text between the size of a record and its value.
+  private static let valueKey: String = "\",\"value\":"
 
   private func vector(_ vector: Vector, form: String, _ name: String) throws -> String {
     let elements = vector.slice(0, min(vector.count, elementsMax))
     let typeName = vector.type.isDecimal ? "\(type(vector.type))(\(vector.scale))" : type(vector.type)
-    guard elements.storage == .any || elements.storage == .array else {
-      return record(
-        name, form, typeName, elements.count,
-        list(try checkedTexts(count: elements.count) { JSONDisplay.element(elements.cell(at: $0)) }))
+    let lists = elements as? ArrayVector
+    let values: Vector = lists?.values ?? elements
+    let fullName: String = lists == nil ? typeName : typeName + "[]"
+    guard !values.storage.isNested else {
+      let parts = try checkedTexts(count: elements.count) { try text(elements.cell(at: $0), name: "") }
+      return record(name, form, fullName, elements.count, list(parts))
     }
-    let parts = try checkedTexts(count: elements.count) { try text(elements.cell(at: $0), name: "") }
-    return record(name, form, elements.storage == .array ? typeName + "[]" : typeName, elements.count, list(parts))
+    var scalars = try ScalarLists(values)
+    var writer = JSONWriter()
+    if let offsets = lists?.offsets {
+      let rowHead: String = head("", "vector", typeName)
+      writer.raw("[")
+      try writer.commaSeparated(elements.count) { row, writer in
+        let size: Int = min(offsets[row + 1] - offsets[row], elementsMax)
+        writer.raw(rowHead)
+        writer.integer(Int64(size))
+        writer.raw(Self.valueKey)
+        try scalars.write(offsets[row]..<offsets[row] + size, to: &writer)
+        writer.raw("}")
+      }
+      writer.raw("]")
+    } else {
+      try scalars.write(0..<values.count, to: &writer)
+    }
+    try BufferPool.checkRoom(bytes: 2 * writer.bytes.count)
+    return record(name, form, fullName, elements.count, writer.text)
   }
 
   private func table(_ table: TableSnapshot, _ name: String) throws -> String {
@@ -77,6 +103,42 @@ package struct TypedJSON {
     let rows = "\(matrix.rows)x\(matrix.columns)"
     let parts = [try vector(matrix.values, form: "vector", rows)] + labels
     return record(name, "matrix", type(matrix.values.type), matrix.values.count, list(parts))
+  }
+}
+
+/// Writes ranges of a vector of scalars as JSON lists.
+private struct ScalarLists {
+  private let values: Vector
+  /// The values as strings, where JSON has them in quotes.
+  private let texts: StringVector?
+  /// The length of the output at the last check of the memory. Repeated strings make it far longer than the vector.
+  private var checkedBytes: Int = 0
+
+  init(_ values: Vector) throws {
+    self.values = values
+    let type: ElementType = values.type
+    let isQuoted: Bool = !type.isNumeric && type != .void && type != .complex && type != .point
+    texts = try isQuoted ? values as? StringVector ?? values.cast(to: .string) as? StringVector : nil
+  }
+
+  mutating func write(_ range: Range<Int>, to writer: inout JSONWriter) throws {
+    writer.raw("[")
+    for index in range {
+      if index & 1023 == 0 { try ValueWalk.check() }
+      if writer.bytes.count > 2 * checkedBytes {
+        checkedBytes = writer.bytes.count
+        try BufferPool.checkRoom(bytes: 4 * checkedBytes)
+      }
+      if index > range.lowerBound { writer.raw(byte: UInt8(ascii: ",")) }
+      if !values.type.isLiteral, values.isNull(at: index) {
+        writer.raw("null")
+      } else if let texts {
+        writer.string(texts.bytes(at: index))
+      } else {
+        JSONDisplay.element(values.cell(at: index), to: &writer)
+      }
+    }
+    writer.raw("]")
   }
 }
 

@@ -33,7 +33,7 @@ extension JSONDisplay {
   }
 
   /// A scalar as an element.
-  static func element(_ value: borrowing Cell, to writer: inout JSONWriter) {
+  package static func element(_ value: borrowing Cell, to writer: inout JSONWriter) {
     if let text = value.stringValue {
       writer.string(text)
       return
@@ -57,8 +57,10 @@ extension JSONDisplay {
       writer.raw("null")
     } else if value.isInfinite {
       writer.raw(value < 0 ? "\"-inf\"" : "\"inf\"")
+    } else if isFloat {
+      writer.raw(NumberText.shortest(Float(value)))
     } else {
-      writer.raw(isFloat ? NumberText.shortest(Float(value)) : NumberText.shortest(value))
+      writer.double(value)
     }
   }
 

@@ -1,3 +1,5 @@
+import WeirTables
+
 /// Builds JSON text as bytes.
 package struct JSONWriter {
   package private(set) var bytes: [UInt8] = []
@@ -22,7 +24,21 @@ package struct JSONWriter {
 
   package mutating func raw(byte: UInt8) { bytes.append(byte) }
 
-  package mutating func integer(_ value: Int64) { raw(String(value)) }
+  package mutating func integer(_ value: Int64) {
+    digits(bytesMax: NumberText.integerBytesMax) { NumberText.write(value, to: $0) }
+  }
+
+  /// - Precondition: `value` is finite.
+  mutating func double(_ value: Double) {
+    assert(value.isFinite, "JSON has only finite numbers")
+    digits(bytesMax: NumberText.doubleBytesMax) { NumberText.write(value, to: $0) }
+  }
+
+  private mutating func digits(bytesMax: Int, _ write: (UnsafeMutableBufferPointer<UInt8>) -> Int) {
+    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: bytesMax) { digits in
+      raw(TextBytes(start: digits.baseAddress, count: write(digits)))
+    }
+  }
 
   /// `count` items with commas between them.
   package mutating func commaSeparated(_ count: Int, _ item: (Int, inout JSONWriter) throws -> Void) rethrows {
