@@ -7,7 +7,7 @@ package enum GenomeSequence {
   private static let letters = Array("ATCG".utf8)
 
   /// Nil for a sequence that is too long or has other characters.
-  package static func encoded(_ bases: some Collection<UInt8>) -> Int64? {
+  package static func encoded(_ bases: TextBytes) -> Int64? {
     guard bases.count <= basesMax else { return nil }
     var bits: Int64 = 0
     for base in bases {

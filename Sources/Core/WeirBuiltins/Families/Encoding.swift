@@ -32,14 +32,7 @@ extension StandardCatalog {
       guard let rows = parts.first?.count, parts.allSatisfy({ $0.count == rows }) else {
         throw KernelError.shape("rowGmd5: the arguments must have equally many rows")
       }
-      let result = try Vector.empty(.int128, capacity: rows)
-      for row in 0..<rows {
-        try Interruption.check(atRow: row)
-        var digest = MD5()
-        for part in parts { try naming(call.name) { try ElementBytes.add(part.cell(at: row), to: &digest) } }
-        try result.append(.wide(digest.finish(), .int128))
-      }
-      return .vector(result)
+      return .vector(try naming(call.name) { try ElementBytes.digests(ofRows: parts) })
     },
     Builtin("hmac(key, message, [digest='sha256'])") { call in
       let (key, message) = (ForeignBytes.bytes(of: try call.string(0)), ForeignBytes.bytes(of: try call.string(1)))
@@ -118,8 +111,8 @@ extension StandardCatalog {
   private static let genomes: [Builtin] = [
     Builtin("encodeShortGenomeSeq(X)", aliases: ["encodeSGS"]) { call in
       if let bases = call[0].vector, bases.type == .char {
-        return GenomeSequence.encoded(try (0..<bases.count).mapRows { UInt8(bitPattern: bases.pointer(Int8.self)[$0]) })
-          .map { .long($0) } ?? .null(.long)
+        let letters: [UInt8] = try (0..<bases.count).mapRows { UInt8(bitPattern: bases.pointer(Int8.self)[$0]) }
+        return letters.withUnsafeBufferPointer(GenomeSequence.encoded).map { .long($0) } ?? .null(.long)
       }
       return try mappingTextsInPieces(call) { try TextRows.integers($0, .long) { GenomeSequence.encoded($0) } }
     }.takingRowByRow(0),
@@ -148,12 +141,12 @@ extension StandardCatalog {
         bases = Array(try call.string(0).utf8)
       }
       let type: ElementType = window <= 4 ? .short : window <= 12 ? .int : .long
-      let result = try Vector.empty(type, capacity: bases.count)
-      for start in bases.indices {
-        let code = start + window <= bases.count ? GenomeSequence.encoded(bases[start..<(start + window)]) : nil
-        try result.append(code.map { .integer($0, type) } ?? .null(type))
-      }
-      return .vector(result)
+      return .vector(
+        try bases.withUnsafeBufferPointer { bases in
+          try FixedVector.ofIntegers(type, count: bases.count) { start in
+            start + window <= bases.count ? GenomeSequence.encoded(bases.bytes(start..<start + window)) : nil
+          }
+        })
     },
   ]
 
@@ -176,6 +169,31 @@ extension StandardCatalog {
 
 /// The bytes of values, one behind the other.
 private enum ElementBytes {
+  /// Returns the digest of each row of some columns, as INT128.
+  /// - Precondition: there is a column, and all have equal length.
+  static func digests(ofRows columns: [Vector]) throws -> Vector {
+    let parts: [(values: Vector, offsets: [Int]?)] = try columns.map { column in
+      let lists = column as? ArrayVector
+      let values: Vector = lists?.values ?? column
+      return (values.storage == .symbol ? try values.cast(to: .string) : values, lists?.offsets)
+    }
+    let result = try FixedVector(.int128, count: columns[0].count)
+    for row in 0..<result.count {
+      try Interruption.check(atRow: row)
+      var digest = MD5()
+      for (values, offsets) in parts {
+        let elements: Range<Int> = offsets.map { $0[row]..<$0[row + 1] } ?? row..<row + 1
+        if values.storage.isNested {
+          for index in elements { try add(values.cell(at: index), to: &digest) }
+        } else {
+          add(values, elements, to: &digest)
+        }
+      }
+      result.pointer(Wide.self)[row] = digest.finish()
+    }
+    return result
+  }
+
   static func add(_ value: borrowing Cell, to digest: inout MD5) throws {
     try ValueWalk.check()
     switch value.heapKind {
@@ -198,7 +216,18 @@ private enum ElementBytes {
 
   private static func add(_ vector: Vector, to digest: inout MD5) throws {
     guard vector.storage.isFixedWidth else { return try TextRows.forEach(vector) { digest.update($0) } }
-    digest.update(UnsafeRawBufferPointer(start: vector.raw, count: vector.count * vector.storage.width))
+    add(vector, 0..<vector.count, to: &digest)
+  }
+
+  /// - Precondition: the elements are strings, or have a fixed width.
+  private static func add(_ vector: Vector, _ elements: Range<Int>, to digest: inout MD5) {
+    if let strings = vector as? StringVector {
+      for index in elements { ForeignBytes.withBytes(of: strings.bytes(at: index)) { digest.update($0) } }
+      return
+    }
+    let width: Int = vector.storage.width
+    let start = vector.raw.assumingMemoryBound(to: UInt8.self) + elements.lowerBound * width
+    withExtendedLifetime(vector) { digest.update(TextBytes(start: start, count: elements.count * width)) }
   }
 }
 
