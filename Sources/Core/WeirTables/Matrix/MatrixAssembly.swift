@@ -69,7 +69,12 @@ package enum MatrixAssembly {
     let (cells, overflow) = size.multipliedReportingOverflow(by: size)
     guard !overflow else { throw KernelError.memory("out of memory: a matrix of \(size) x \(size)") }
     let values = try Vector.zeros(diagonal.type, count: cells, scale: diagonal.scale)
-    for index in 0..<size { try values.set(index * size + index, diagonal.cell(at: index)) }
+    let positions: [Int] = (0..<size).map { $0 * size + $0 }
+    if diagonal.storage.isNested {
+      for index in 0..<size { try values.set(positions[index], diagonal.cell(at: index)) }
+    } else {
+      try values.replace(.list(positions), with: .vector(diagonal))
+    }
     return try MatrixObject(values: values, rows: size, columns: size)
   }
 }
