@@ -61,8 +61,9 @@ extension ScienceCatalog {
     guard let count = Vector.commonCount(columns.map(\.count)) else {
       throw KernelError.shape("\(call.name): the arguments must be scalars, or vectors of equal length")
     }
+    var values = [Double](repeating: 0, count: columns.count)
     let factors = try (0..<count).mapRows { row in
-      let values = columns.map { $0.count == 1 ? $0[0] : $0[row] }
+      for (index, column) in columns.enumerated() { values[index] = column[column.count == 1 ? 0 : row] }
       guard !values.contains(where: \.isNull) else { return Double.null }
       return conversionFactor(
         contract: values[0], coupon: values[1], months: values[2], payments: values[3], frequency: values[4])
