@@ -40,6 +40,14 @@ def write_graph(served: Cluster) -> None:
     served.stop(signal.SIGKILL)
 
 
+def write_reservation(served: Cluster) -> None:
+    """The graph stays on NODE1, and the group has its name."""
+    session = served.start("--home", served.home).client("NODE1")
+    session.run(GRAPH.replace("submit()", 'submit({"raftGroup": 0})'))
+    append(session, [2])
+    served.stop(signal.SIGKILL)
+
+
 def write_feed(feed: Feed) -> None:
     feed.run(TABLES)
     feed.read("priced", "price")
@@ -54,6 +62,18 @@ def test_a_graph_of_a_group_goes_on(cluster: Cluster, is_stored: bool) -> None: 
     session = cluster.start("--home", cluster.home).session(cluster.leader())
     eventually(lambda: list(session.run("exec status from getStreamGraphMeta()")) == ["running"])
     append(session, [2, 4, 6])
+
+
+@pytest.mark.parametrize("is_stored", [pytest.param(False, marks=pytest.mark.optimised), True])
+def test_a_graph_of_a_node_keeps_its_name_and_moves(cluster: Cluster, is_stored: bool) -> None:  # noqa: F811
+    unpack(SAMPLE / "reservation.tar.gz", cluster.home) if is_stored else write_reservation(cluster)
+    cluster.start("--home", cluster.home).leader()
+    eventually(lambda: list(cluster.client("NODE1").run("exec status from getStreamGraphMeta()")) == ["running"])
+    with pytest.raises(RuntimeError, match="belongs to NODE1"):
+        cluster.client("NODE2").run(GRAPH)
+    cluster.client("NODE1").run('stopStreamGraph("sums")\n' + GRAPH)
+    assert list(cluster.client("NODE1").run("exec raftGroup from getStreamGraphMeta()")) == [11]
+    append(cluster.session(cluster.leader()), [2, 4])
 
 
 @pytest.mark.parametrize("is_stored", [pytest.param(False, marks=pytest.mark.optimised), True])

@@ -25,7 +25,6 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   /// Between the nodes as far as they do not speak about Raft.
   var network: SimulatedNetwork
   let entropy: SeededEntropy
-  let replicaWriters: ReplicaWriters = ReplicaWriters()
   /// The subscriptions that get rows from nodes.
   var feeds: [FeedReference] = []
   /// Random faults; nil while there are none.
@@ -229,7 +228,6 @@ final class ClusterLink: PublishingNetwork, @unchecked Sendable {
   init(_ cluster: SimulatedCluster, client: SessionContext? = nil) { (target, self.client) = (cluster, client?.number) }
 
   var nodeNames: [String] { target?.nodeNames ?? [] }
-  var replicaWriters: ReplicaWriters? { target?.replicaWriters }
 
   /// - Throws: `.value` when the cluster was dropped.
   func cluster() throws -> SimulatedCluster {

@@ -27,8 +27,6 @@ struct GraphDefinition {
   /// The table of `setDeadLetterTable`.
   var declaredDeadLetters: String? { steps.first { $0.method.role == .deadLetters }?.name }
 
-  var replicatedOutputs: [GraphStep] { steps.filter { $0.method.isReplicated && !$0.inputs.isEmpty } }
-
   /// The keyed stream tables that get the results of a step without another engine in between.
   @inline(never)
   func keyedTables(after producer: Int) -> [GraphStep] {

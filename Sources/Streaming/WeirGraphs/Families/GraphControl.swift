@@ -154,6 +154,10 @@ extension GraphCatalog {
       // The next leader has started a graph whose start the former one has committed.
       if exchange(&hasBegun, with: true), entry.run != nil { return }
       if let wanted = lacks(entry) { throw entry.isNot(wanted) }
+      // The definition from before a move may need its node.
+      guard entry.group == nil || entry.record.obstacle.isEmpty else {
+        throw KernelError(.value, "\(entry.name) still has its definition for a node", hint: "submit it again")
+      }
       try board.start(entry, for: session, origin)
     }
   }

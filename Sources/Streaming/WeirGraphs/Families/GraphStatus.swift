@@ -14,7 +14,7 @@ extension GraphCatalog {
       try columns.text("id") { $0.entry?.record.owner.id ?? "" }
       try columns.text("fqn") { $0.name }
       try columns.text("status") { $0.entry?.status ?? "failed" }
-      try columns.text("semantics") { $0.entry?.semantics(in: call.session) ?? "" }
+      try columns.text("semantics") { $0.entry?.semantics ?? "" }
       try columns.text("checkpointConfig") { $0.entry?.record.settings.checkpointJSON ?? "" }
       try columns.text("tasks") { $0.entry?.tasksJSON ?? "" }
       try columns.number("createTime", .timestamp) { $0.entry?.record.created }
@@ -33,7 +33,7 @@ extension GraphCatalog {
       try columns.text("meta") { entry in
         GraphJSON.object([
           "id": GraphJSON.string(entry.record.owner.id), "status": GraphJSON.string(entry.status),
-          "semantics": GraphJSON.string(entry.semantics(in: call.session)), "tasks": entry.tasksJSON,
+          "semantics": GraphJSON.string(entry.semantics), "tasks": entry.tasksJSON,
           "createTime": GraphJSON.string(Cell.integer(Int64(entry.record.created), .timestamp).text),
           "reason": GraphJSON.string(entry.reason),
         ])
@@ -152,7 +152,7 @@ extension GraphCatalog {
         .map { StreamNode.Kind.table.id($0.name) }
       graph.error = entry.problem
       if session.site.network != nil { graph.node = entry.runningNode }
-      graph.semantics = entry.semantics(in: session)
+      graph.semantics = entry.semantics
       graph.health = entry.run?.health ?? ""
       var rowsBySource: [String: Int] = [:]
       for subscription in entry.run?.subscriptions ?? [] {
@@ -237,6 +237,7 @@ extension GraphEntry {
 
   fileprivate var reason: String {
     guard !record.obstacle.isEmpty, !isDestroyed else { return problem }
+    guard group == nil else { return "its move to the raft group was interrupted; submit it again" }
     return (problem.isEmpty ? "" : problem + "; ") + "it stays on \(node), because \(record.obstacle)"
   }
 
@@ -253,13 +254,8 @@ extension GraphEntry {
     return checkpoint ?? run?.stepError ?? ""
   }
 
-  fileprivate func semantics(in session: SessionContext) -> String {
-    let writers: ReplicaWriters? = (session.site.network as? any PublishingNetwork)?.replicaWriters
-    let hasTwin: Bool = record.definition.replicatedOutputs.contains {
-      group == nil && writers?.hasTwin(of: name, on: session.site.alias, writing: $0.name) == true
-    }
-    let isSaved: Bool = record.settings.hasCheckpoints && record.isSaved
-    return isSaved && !record.callsFunction && !hasTwin ? "exactly-once" : "at-least-once"
+  fileprivate var semantics: String {
+    record.settings.hasCheckpoints && record.isSaved && !record.callsFunction ? "exactly-once" : "at-least-once"
   }
 
   /// A running graph is one task of its node.

@@ -112,13 +112,28 @@ final class GraphWiring {
     run.owner?.deadLetters = run.deadLetters?.log
   }
 
+  /// The table of a sink or a buffer; nil for a function, and for a stream table that does not exist yet.
+  private func outputTable(at index: Int) throws -> EmbeddedValue? {
+    if let name = steps[index].table { return try GraphTables.of(session).find(name, in: session) }
+    guard let value = plan.values[index]["name"], value.cell.function == nil else { return nil }
+    return try GraphTables.destination(value, in: session)
+  }
+
+  /// Whether it writes a table that all nodes share, and that has no key to drop a repeated row.
+  func hasCommonOutput() throws -> Bool {
+    try plan.layout().destinations.enumerated().contains { index, name in
+      guard let name, !name.hasPrefix("dfs://") else { return name != nil }
+      var table: Table?
+      try steps[index].explaining(of: plan.definition.name) { table = try outputTable(at: index)?.cell.table }
+      return table?.isReplicated == true && table?.key == nil
+    }
+  }
+
   /// - Returns: the number of columns of an output that has to gain some; nil for any other step.
   private func planGrowth(at index: Int, among formerOutputs: Set<String>) throws -> Int? {
     let step: GraphStep = steps[index]
     guard !formerOutputs.isEmpty, let name = try plan.layout().destinations[index], formerOutputs.contains(name),
-      let table = try step.table == nil
-        ? plan.values[index]["name"].map({ try GraphTables.destination($0, in: session) })
-        : GraphTables.of(session).find(name, in: session)
+      let table = try outputTable(at: index)
     else { return nil }
     let (count, rows): (Int, TableSnapshot) = (try table.shape().columns.count, try plan.inputs(of: step)[0])
     guard count < rows.columns.count else { return nil }

@@ -50,8 +50,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   /// The errors of the files that cannot be read, by the names of their graphs; nil before the folder is read.
   private let damage: Mutex<[String: String]?> = Mutex(nil)
   private let isInCluster: Bool
-  private let replicaWriters: ReplicaWriters?
-  private let alias: String
+  let alias: String
   private let notify: @Sendable (String) -> Void
   /// Stops the starts that the scheduler of retries has begun.
   let ending: Cancellation = Cancellation()
@@ -62,7 +61,6 @@ final class GraphBoard: SiteService, @unchecked Sendable {
     folder = disk.map(GraphFolder.init(on:)) ?? GraphFolder(of: site)
     lock = parent?.lock ?? RecursiveLock()
     isInCluster = site.network != nil
-    replicaWriters = disk == nil ? (site.network as? any PublishingNetwork)?.replicaWriters : nil
     alias = site.alias
     notify = site.settings.notify
     guard parent == nil else { return }
@@ -100,8 +98,10 @@ final class GraphBoard: SiteService, @unchecked Sendable {
     }
   }
 
-  /// In alphabetical order.
-  var all: [GraphEntry] { entries.withLock { Array($0.values) }.sorted { $0.name < $1.name } }
+  /// In alphabetical order, also the records that have another `home`.
+  var records: [GraphEntry] { entries.withLock { Array($0.values) }.sorted { $0.name < $1.name } }
+  /// The graphs that it has, in alphabetical order.
+  var all: [GraphEntry] { records.filter(\.record.home.isEmpty) }
   /// The graphs of all boards of the site.
   var neighbours: [GraphEntry] { family.flatMap(\.all) }
   /// Those of them that are starting, and then the others that are not destroyed.
@@ -112,12 +112,13 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   var names: [String] { Set(starting.withLock { Array($0.keys) } + all.map(\.name)).sorted() }
   var unreadable: [String: String] { damage.withLock { $0 ?? [:] } }
 
+  /// Also an entry that has another `home`.
+  subscript(name: String) -> GraphEntry? { entries.withLock { $0[name] } }
+
   func put(_ given: GraphEntry) {
     var entry: GraphEntry = given
     entry.group = folder.group?.group
     entry.node = alias
-    let outputs: [GraphStep] = entry.isDestroyed ? [] : entry.record.definition.replicatedOutputs
-    replicaWriters?.set(Set(outputs.map(\.name)), of: entry.name, on: alias)
     // The former entry is released after the lock.
     let former: GraphEntry? = entries.withLock { [entry] in $0.updateValue(entry, forKey: entry.name) }
     guard let disk = folder.group, former?.run !== entry.run else { return }
@@ -125,17 +126,14 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   }
 
   @discardableResult
-  func forget(_ name: String) -> GraphEntry? {
-    replicaWriters?.set([], of: name, on: alias)
-    return entries.withLock { $0.removeValue(forKey: name) }
-  }
+  func forget(_ name: String) -> GraphEntry? { entries.withLock { $0.removeValue(forKey: name) } }
 
   /// - Throws: `.name` if there is no such graph, and `<NoPrivilege>` for that of another user.
   func entry(_ name: String, for session: SessionContext) throws -> GraphEntry {
     if let reason = unreadable[name] {
       throw KernelError(.io, "\(name) cannot be read: \(reason)", hint: "an administrator can drop it")
     }
-    guard let entry = entries.withLock({ $0[name] }) else {
+    guard let entry = self[name], entry.record.home.isEmpty else {
       throw KernelError(.name, "there is no stream graph \(name)", hint: "`getStreamGraphMeta()` lists them")
     }
     return try session.controlled(entry)
@@ -181,7 +179,8 @@ final class GraphBoard: SiteService, @unchecked Sendable {
     var definition: GraphDefinition = placement.definition
     let name: String = definition.name
     try changing([name], in: session) {
-      let former: GraphEntry? = entries.withLock { $0[name] }
+      let former: GraphEntry? = self[name]
+      if let former, !former.record.home.isEmpty { throw former.takenName }
       if former?.isDestroyed == false || unreadable[name] != nil { _ = try entry(name, for: session) }
       if former?.isDestroyed != false { try session.requireCatalog(of: name) }
       try definition.alignWindows(like: former?.isDestroyed == false ? former?.record.definition : nil, in: session)
@@ -243,7 +242,6 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   ) throws {
     do {
       try known.record.owner.requireActive(at: session.site)
-      try requireNoRunningNamesake(of: known, for: session)
       guard known.author != nil || known.record.definition.isStored else {
         throw KernelError.value("\(known.name) has a value that has ended with its process; submit the graph again")
       }
@@ -314,7 +312,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
       try report("the stream graph \(known.name) cannot start, and is kept", in: session) {
         try controlling([known.name]) {
           // A client may have changed the graph meanwhile.
-          guard var entry = entries.withLock({ $0[known.name] }), entry.run == nil, entry.record.wish == .running,
+          guard var entry = self[known.name], entry.run == nil, entry.record.wish == .running,
             entry.record.owner.isRemote || folder.group != nil
           else { return }
           entry.awaitedTable = entry.record.definition.tables.first(where: isPostponed)
@@ -336,7 +334,8 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   /// Nobody waits for the start on a new leader, so that is tried again whatever has failed.
   private func isPassing(_ error: any Error) -> Bool {
     guard folder.group == nil else { return !isFenced }
-    return FailureClass(of: error) == .stop(.storage) || ErrorCause.of(error) == GraphRounds.divergenceCause
+    let cause: ErrorCause? = ErrorCause.of(error)
+    return FailureClass(of: error) == .stop(.storage) || cause == GraphRounds.divergenceCause || cause == .noLeader
   }
 
   func retryPart(of name: String) -> RetryScheduler.Part { RetryScheduler.Part(.graph, name, of: self) }
@@ -362,8 +361,8 @@ final class GraphBoard: SiteService, @unchecked Sendable {
       try session.enterFromOutside {
         try controlling([name]) {
           // A client may have started, stopped or dropped the graph meanwhile.
-          if let entry = entries.withLock({ $0[name] }), entry.awaitsRetry { try startWithServer(entry, for: session) }
-          let entry: GraphEntry? = entries.withLock { $0[name] }
+          if let entry = self[name], entry.awaitsRetry { try startWithServer(entry, for: session) }
+          let entry: GraphEntry? = self[name]
           if entry?.run != nil { retries.noteSuccess(of: part) }
           if entry?.awaitsRetry != true { retries.cancel(part) }
         }
@@ -392,7 +391,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
 
   func drop(_ name: String, withTables: Bool, in session: SessionContext) throws {
     // The owner of a damaged or lost file is unknown.
-    if session.isAdministrator, entries.withLock({ $0[name] == nil }), try folder.knows(name, .graph) {
+    if session.isAdministrator, self[name] == nil, try folder.knows(name, .graph) {
       return try purge(name, at: session.site)
     }
     let entry: GraphEntry = try entry(name, for: session)
@@ -468,8 +467,8 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   }
 
   func purge(_ name: String, at site: Site) throws {
-    try StreamHub.removeJournal(in: folder.journal(of: name), on: folder.group, at: site)
-    for kind in [GraphFolder.Kind.checkpoint, .letters, .graph] { try folder.remove(name, kind) }
+    try folder.removeProgress(of: name, at: site)
+    try folder.remove(name, .graph)
     forget(name)
     damage.withLock { $0?[name] = nil }
   }

@@ -63,6 +63,11 @@ package struct GraphFolder: Sendable {
     return try onDisk { try disk.exists(path) } || inventory?.entry(of: path) != nil
   }
 
+  /// The `GraphRecord.home` of a graph; nil without a record.
+  func home(of name: String) throws -> String? {
+    try knows(name, .graph) ? try GraphRecord.read(path(name, .graph), on: disk).home : nil
+  }
+
   /// Takes the lock of the home, so that no second process runs the same graphs.
   static func prepareWriting(at site: Site) throws {
     guard !site.settings.isReadOnly else {
@@ -95,6 +100,18 @@ package struct GraphFolder: Sendable {
       try disk.removeTree(path)
       try disk.syncCommit(in: directory)
     }
+  }
+
+  /// The journal goes first, because it would be wrong for a graph without its checkpoint.
+  func removeCheckpoint(of name: String, at site: Site) throws {
+    try StreamHub.removeJournal(in: journal(of: name), on: group, at: site)
+    try remove(name, .checkpoint)
+  }
+
+  /// Removes the checkpoint, the journal and the ledger of a graph that does not run.
+  func removeProgress(of name: String, at site: Site) throws {
+    try removeCheckpoint(of: name, at: site)
+    try remove(name, .letters)
   }
 
   /// Copies the checkpoint, the journal and the ledger of a graph that does not run.

@@ -95,6 +95,9 @@ struct GraphRecord {
   var callsFunction: Bool = false
   /// See `GraphPlacement.obstacle`.
   var obstacle: String = ""
+  /// Empty in the folder that has the graph. In that of a group, it is the alias of the node that has the graph. In
+  /// that of a node, it names the group to or from which the graph is moving.
+  var home: String = ""
 
   var name: String { definition.name }
 
@@ -104,7 +107,7 @@ struct GraphRecord {
     encoder.add(name)
     encoder.add(numbers: [
       created, Int(wish.rawValue), isSaved ? 1 : 0, revision, 0, renames.periods.count, hasPositions ? 1 : 0,
-      hadNoCheckpoints ? 1 : 0, callsFunction ? 1 : 0, 0,
+      hadNoCheckpoints ? 1 : 0, callsFunction ? 1 : 0, home.isEmpty ? 0 : 1,
     ])
     let keys: [String] = settings.given.keys.sorted()
     encoder.add(keys)
@@ -126,6 +129,7 @@ struct GraphRecord {
     encoder.add(ended)
     encoder.add(numbers: ended.compactMap { formerEnds[$0] })
     encoder.add(obstacle)
+    if !home.isEmpty { encoder.add(home) }
     encoder.add(arguments: definition.variables)
     for step in definition.steps { encoder.add(step: step) }
     return encoder.bytes
@@ -137,8 +141,8 @@ struct GraphRecord {
       let name: String = try decoder.text()
       // Each later version has more numbers.
       let given: [Int] = try decoder.numbers()
-      // The fifth and the tenth one are unused.
-      let numbers: [Int] = given + Array(repeating: 0, count: 6)
+      // The fifth one is unused.
+      let numbers: [Int] = given + Array(repeating: 0, count: 7)
       guard (3...10).contains(given.count), let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
         throw decoder.next.newer("an unknown state of a stream graph")
       }
@@ -163,6 +167,7 @@ struct GraphRecord {
         for (table, end) in zip(try decoder.names(), try decoder.numbers()) { record.formerEnds[table] = end }
       }
       if given.count > 9 { record.obstacle = try decoder.text() }
+      if numbers[9] != 0 { record.home = try decoder.text() }
       record.definition.variables = try decoder.arguments(in: path)
       while !decoder.isAtEnd {
         record.definition.steps.append(try decoder.step(after: record.definition.steps.count, in: path))

@@ -245,7 +245,7 @@ final class GraphStart {
   private func prepareCheckpoint(for change: GraphChange?, _ plan: GraphPlan, _ origin: WarningOrigin) throws -> String?
   {
     guard isSaved else { return nil }
-    if !resumes { try Self.removeCheckpoint(of: entry.name, in: folder, at: session.site) }
+    if !resumes { try folder.removeCheckpoint(of: entry.name, at: session.site) }
     if resumes { try folder.removeCheckpoints(except: entry.record) }
     if change != nil { entry.record.revision += 1 }
     let directory: String = folder.checkpoint(of: entry.record)
@@ -267,12 +267,6 @@ final class GraphStart {
     return directory
   }
 
-  /// The journal goes first, because it would be wrong for a graph without its checkpoint.
-  private static func removeCheckpoint(of name: String, in folder: GraphFolder, at site: Site) throws {
-    try StreamHub.removeJournal(in: folder.journal(of: name), on: folder.group, at: site)
-    try folder.remove(name, .checkpoint)
-  }
-
   /// Removes the stored offsets whose names change their meaning. The former record gets them first, so that the former
   /// graph stays whole until the new record is written.
   private func releaseOffsets(for change: GraphChange) throws {
@@ -292,6 +286,7 @@ final class GraphStart {
       entry.record.settings.given["enable"] = entry.record.settings.given["enable"] ?? 0
     }
     try wiring.openTables(growing: growingOutputs(), in: folder)
+    try requireOwnName(wiring, layout)
     let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
     if occasion == .submission { try plan.checkUpdates() }
     let change: GraphChange? = try planChange(plan, origin)
@@ -417,13 +412,24 @@ final class GraphStart {
   }
 
   private func removeFormerCheckpoints() throws {
-    if !isSaved { try Self.removeCheckpoint(of: entry.name, in: folder, at: session.site) }
+    if !isSaved { try folder.removeCheckpoint(of: entry.name, at: session.site) }
     guard isSaved, hasCommittedChange, !board.isFenced else { return }
     // The former graph cannot come back after this, and the next start tries the removal again.
     do { try folder.removeCheckpoints(except: entry.record) } catch {
       guard folder.group?.isFenced != true else { return }
       caller.notify(
         "weir: the former checkpoint of \(entry.name) is not removed: \(ScriptError(error, at: .none).text)")
+    }
+  }
+
+  /// Two graphs of one name that read a replicated table would write the same results to a common output.
+  private func requireOwnName(_ wiring: GraphWiring, _ layout: GraphLayout) throws {
+    for group in session.site.graphGroups where folder.group == nil {
+      if layout.routes.contains(where: { group.tableNumber($0.table.name) != nil }), try wiring.hasCommonOutput() {
+        try board.reserve(entry.record, in: group, for: session)
+      } else {
+        try board.requireNoNamesake(of: entry.record, in: group, at: session.site)
+      }
     }
   }
 
@@ -474,8 +480,7 @@ final class GraphStart {
   static func forgetProgress(
     of name: String, _ subscriptions: [GraphSubscription], in folder: GraphFolder, _ session: SessionContext
   ) throws {
-    try removeCheckpoint(of: name, in: folder, at: session.site)
-    try folder.remove(name, .letters)
+    try folder.removeProgress(of: name, at: session.site)
     let hub: StreamHub = try StreamHub.of(session)
     for known in subscriptions {
       try hub.forgetOffset(of: try known.resolved(in: session).topic(at: session.site), on: folder.group)

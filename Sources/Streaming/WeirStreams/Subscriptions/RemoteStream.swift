@@ -3,9 +3,6 @@ import WeirTables
 
 /// A cluster whose nodes publish their stream tables to each other.
 package protocol PublishingNetwork: SiteNetwork {
-  /// Nil after the end of the cluster.
-  var replicaWriters: ReplicaWriters? { get }
-
   /// See `Site.graphGroups`.
   func graphGroups(of site: Site) -> [any GraphGroup]
 
