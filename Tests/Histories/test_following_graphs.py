@@ -8,6 +8,8 @@ import json
 import random
 from collections import Counter
 
+import pytest
+
 import running
 from process import Process
 from running import Mismatch
@@ -27,6 +29,9 @@ AWAIT = """def outcome(job) {
   runSimUntil(def(): isValid(getJobStatus(job).endTime[0]), 200s)
   return getJobStatus(job).errorMsg[0]
 }"""
+STAYS = '{"raftGroup": 0}'
+# A move and its start take some 70 events to a node, and 110 to the group.
+MOVE_EVENTS = 130
 UNLUCKY = 13
 WINDOW = 5
 
@@ -99,13 +104,14 @@ class FollowingHistory:
 
     # Faults
 
-    def strike(self, chance: random.Random, events: int) -> None:
-        """Lets the leader fail after some events, and sometimes the next leader too."""
+    def strike(self, chance: random.Random, events: int, victim: str | None = None) -> None:
+        """Lets the leader, or another victim, fail after some events, and sometimes the next leader too."""
         repairs, term = [], 0
         for attempt in range(1 + (chance.random() < 0.3)):
             if attempt:
                 self.run(f"runSimUntil(def(): max(getRaftStatus(2).term) > {term}, 5s)")
             term, leader = self.run("max(getRaftStatus(2).term)", 0), self.leader()
+            leader = leader if attempt else victim or leader
             others = "".join(f"`{node}" for node in NODES if node != leader)
             transfer = f"transferStreamingLeader(2, ({others})[{chance.randrange(2)}])"
             fault, repair = {
@@ -120,11 +126,11 @@ class FollowingHistory:
             repairs.append(repair)
         self.run(f"advanceSimTime({chance.choice([1, 500, 2500, 2500, 6000])}ms); {'; '.join(filter(None, repairs))}")
 
-    def disturbed(self, text: str, chance: random.Random, events: int) -> str:
-        """Runs a script on any member while the leader fails, and returns its error."""
-        self.run(f"job = submitOnNode(`{chance.choice(NODES)}, runScript, {json.dumps(text)})")
+    def disturbed(self, text: str, chance: random.Random, events: int, node: str | None = None) -> str:
+        """Runs a script on any member while the leader fails, and returns its error. A given node may fail instead."""
+        self.run(f"job = submitOnNode(`{node or chance.choice(NODES)}, runScript, {json.dumps(text)})")
         if chance.random() < 0.85:
-            self.strike(chance, events)
+            self.strike(chance, events, node and chance.choice([node, None]))
         error = self.run("outcome(job)") or ""
         self.settle()
         return error
@@ -232,15 +238,51 @@ class FollowingHistory:
             self.on(chance.choice(NODES), 'dropOrcaStreamTable("copies")')
         self.forget_rows()
 
+    def refusal(self, node: str, text: str) -> str:
+        return self.on(node, f'e = ""\ntry {{ runScript({json.dumps(text)}) }} catch (ex) {{ e = ex[1] }}\ne')
+
+    def relocate(self, node: str, options: str, chance: random.Random) -> None:
+        """Moves the graph to or from a node during a fault. Another member is the first to repeat a failed move."""
+        self.on(node, 'stopStreamGraph("sums")')
+        self.run(self.append(chance))
+        if self.disturbed(self.graph(options), chance, MOVE_EVENTS, node):
+            self.run(self.append(chance))
+            error = self.refusal(chance.choice([other for other in NODES if other != node]), self.graph())
+            if error and f"belongs to {node}" not in error:
+                raise Mismatch("repeated move", error)
+        if self.on(node, "select status, raftGroup from getStreamGraphMeta()", 0) != [("running", 0 if options else 2)]:
+            self.on(node, 'stopStreamGraph("sums")\n' + self.graph(options))
+
     def move(self, chance: random.Random) -> bool:
         """The graph stays on one node for a while, and then follows its group again."""
         if self.is_strict or self.failure_count != 0 or "declared" in self.features:
             return False
         node = chance.choice([self.leader(), *NODES])
-        self.on(node, 'stopStreamGraph("sums")\n' + self.graph('{"raftGroup": 0}'))
+        self.relocate(node, STAYS, chance)
         self.run(self.append(chance))
-        self.on(node, 'stopStreamGraph("sums")\n' + self.graph())
+        if chance.random() < 0.4:
+            self.namesake(node, chance)
+        if chance.random() < 0.3:
+            # The graph then moves with the rounds of its journal.
+            self.run(f"stepSim({chance.randint(1, 90)}); crashDataNode(`{node}); startDataNode(`{node})")
+            self.settle()
+        self.relocate(node, "", chance)
         return True
+
+    def namesake(self, node: str, chance: random.Random) -> None:
+        """While a node has the graph, no other member starts one of its name, also if that node is out of reach."""
+        other, third = chance.sample([other for other in NODES if other != node], 2)
+        if chance.random() < 0.5:
+            self.on(node, 'stopStreamGraph("sums")')
+        crash = (f"crashDataNode(`{node})", f"startDataNode(`{node})")
+        cut = (f"partitionNetwork([[`{node}], `{other}`{third}])", "healNetwork()")
+        fault, repair = chance.choice([("0", "0"), crash, cut])
+        self.run(f"{fault}; advanceSimTime(5s)")
+        error = self.refusal(other, self.graph(chance.choice(["", STAYS])))
+        self.compare("namesake", error, f"orca_graph.sums belongs to {node}")
+        self.run(f"{repair}; advanceSimTime(5s)")
+        self.on(node, 'stopStreamGraph("sums"); startStreamGraph("sums")')
+        self.run(self.append(chance))
 
     def nemesis(self, chance: random.Random) -> None:
         kinds = chance.sample(["crash", "powerFailure", "pause", "partition", "badNetwork", "slowDisk", "transfer"], 3)
@@ -286,6 +328,36 @@ class FollowingHistory:
         notices = [line for line in self.process.notices().splitlines() if line.startswith("weir:")]
         self.compare("losses", [line for line in notices if line.endswith(" lost")], [])
         self.compare("notices", [line for line in notices if not any(word in line for word in expected)], [])
+
+
+class CrashedMoves(FollowingHistory):
+    """A plain graph, and a crash of the given nodes after a given number of events."""
+
+    def __init__(self, victims: str):
+        super().__init__(running.FIRST_SEED)
+        self.features, self.is_strict, self.victims, self.point = set(), False, victims, 0
+        self.on("NODE1", self.graph())
+        self.exists = True
+
+    def disturbed(self, text: str, chance: random.Random, events: int, node: str | None = None) -> str:
+        self.run(f"victims = {self.victims}; job = submitOnNode(`{node}, runScript, {json.dumps(text)})")
+        error = self.run(f"stepSim({self.point}); crashDataNode(victims); startDataNode(victims); outcome(job)")
+        self.settle()
+        return error or ""
+
+
+@pytest.mark.optimised
+@pytest.mark.parametrize("victims", ["`NODE1", "getStreamingLeader(2)", "`NODE1`NODE2`NODE3"])
+def test_a_move_survives_a_crash_at_every_point(victims: str) -> None:
+    history, chance = CrashedMoves(victims), random.Random(running.FIRST_SEED)
+    with history.process:
+        for point in range(1, MOVE_EVENTS):
+            history.point = point
+            for options in [STAYS, ""]:
+                history.relocate("NODE1", options, chance)
+            history.finish()
+            # Each restart would replay an ever longer log.
+            history.run("checkpointStreamingRaft(2)")
 
 
 def test_following_graphs_agree_with_their_histories() -> None:
