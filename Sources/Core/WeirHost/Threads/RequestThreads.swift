@@ -10,13 +10,15 @@ package final class RequestThreads: @unchecked Sendable {
   private var busyCount = 0
 
   private static let idleMilliseconds = 10_000
-  /// The time for which a thread polls before it sleeps. A client's next request often comes within it.
+  /// The time for which a thread polls before it sleeps, if its last request has come about that quickly.
   private static let attentionNanoseconds: Int64 = 50_000
 
   private final class Mailbox: @unchecked Sendable {
     // `@unchecked`: `work` is accessed under `monitor`.
     let monitor = Monitor()
     var work: Work?
+    /// Only its thread uses it. Polling for a slower client would take more processor time than its requests.
+    var isPolled: Bool = true
   }
 
   package init(on threads: any Threads) { self.threads = threads }
@@ -58,12 +60,15 @@ package final class RequestThreads: @unchecked Sendable {
   /// - Returns: false when no work came in time.
   private func runNext(from mailbox: Mailbox) -> Bool {
     let deadline = Deadline(milliseconds: Self.idleMilliseconds)
+    let start: Int64 = SystemClock.monotonicNanoseconds()
     var work = mailbox.monitor.withLock {
       while mailbox.work == nil, !deadline.isOver {
-        mailbox.monitor.waitAttentively(until: deadline, attention: Self.attentionNanoseconds)
+        mailbox.monitor.waitAttentively(until: deadline, attention: mailbox.isPolled ? Self.attentionNanoseconds : 0)
       }
       return mailbox.work.take()
     }
+    // After a sleep, the time includes the wake-up.
+    mailbox.isPolled = SystemClock.monotonicNanoseconds() - start < Self.attentionNanoseconds * 3 / 2
     guard work != nil else { return false }
     work?()
     // The captured objects are released before the thread counts as idle.
