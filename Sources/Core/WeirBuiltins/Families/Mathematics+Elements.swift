@@ -76,6 +76,7 @@ extension StandardCatalog {
       return .matrix(result)
     }
     let sorted = try call.vector(0)
+    guard sorted.storage != .array else { throw call.expected(0, "a vector of scalars") }
     try call.checkSorted(sorted)
     if call[1].isScalar { return try ElementPositions.lowerBound(sorted, try call.vectorOrScalar(1)).cell(at: 0) }
     return try OperatorKernel.mapElements(call[1], call.name) { try ElementPositions.lowerBound(sorted, $0) }
