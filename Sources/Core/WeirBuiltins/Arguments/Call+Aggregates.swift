@@ -7,7 +7,7 @@ extension Call {
   func aggregate(_ aggregate: Aggregate) throws -> Cell {
     let column = try aggregateColumn(0)
     do {
-      return try aggregate.whole([column], session.host.threads)
+      return try aggregate.whole([column], session.threads)
     } catch let error as KernelError where error.kind == .type {
       throw expected(0, "numbers", hint: Numbers.hint(forStrings: column))
     }

@@ -42,13 +42,13 @@ extension StandardCatalog {
       "first(X)", axis: .aggregate, grouped: Aggregate.first.byGroup, windowed: Aggregate.first.byRange, merge: .first
     ) { call in
       call[0].isScalar
-        ? call[0].copy() : try Aggregate.first.whole([try PairAxis.column(call, 0)], call.session.host.threads)
+        ? call[0].copy() : try Aggregate.first.whole([try PairAxis.column(call, 0)], call.session.threads)
     }.using(by: .choosing),
     Builtin(
       "last(X)", axis: .aggregate, grouped: Aggregate.last.byGroup, windowed: Aggregate.last.byRange, merge: .last
     ) { call in
       call[0].isScalar
-        ? call[0].copy() : try Aggregate.last.whole([try PairAxis.column(call, 0)], call.session.host.threads)
+        ? call[0].copy() : try Aggregate.last.whole([try PairAxis.column(call, 0)], call.session.threads)
     }.using(by: .choosing),
     Builtin(
       "firstNot(X, [k])", axis: .aggregate,
@@ -66,7 +66,7 @@ extension StandardCatalog {
     ) { call in try firstNot(call, fromEnd: true) }
     .merging(by: .again("lastNot(X, option)", "lastNot(part)", option: "NULL")).using(by: .choosing),
     Builtin("mode(X)", axis: .aggregate, grouped: Aggregate.mode.byGroup, windowed: Aggregate.mode.byRange) { call in
-      try Aggregate.mode.whole([try call.aggregateColumn(0)], call.session.host.threads)
+      try Aggregate.mode.whole([try call.aggregateColumn(0)], call.session.threads)
     },
   ]
 
@@ -129,10 +129,10 @@ extension StandardCatalog {
   ) throws -> Cell {
     if call.has(1) { return try OperatorKernel.apply(operation, call[0], call[1]) }
     if call[0].vector is FixedVector {
-      return try aggregate.whole([try call.aggregateColumn(0)], call.session.host.threads)
+      return try aggregate.whole([try call.aggregateColumn(0)], call.session.threads)
     }
     let rule = Builtin("\(call.name)(X)", axis: .aggregate) { call in
-      try aggregate.whole([try call.aggregateColumn(0)], call.session.host.threads)
+      try aggregate.whole([try call.aggregateColumn(0)], call.session.threads)
     }
     return try AxisRule.aggregate.apply(rule, call)
   }

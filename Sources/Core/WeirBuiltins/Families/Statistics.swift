@@ -94,10 +94,10 @@ extension StandardCatalog {
     switch call[0].heapKind {
     case .table: .int(call[0].table?.rowCount ?? 0)
     case .matrix:
-      try Aggregate.count.whole([call[0].unsafeObject(as: MatrixObject.self).values], call.session.host.threads)
+      try Aggregate.count.whole([call[0].unsafeObject(as: MatrixObject.self).values], call.session.threads)
     case .set: .int(call[0].set?.count ?? 0)
-    case .dictionary: try Aggregate.count.whole([try call.dictionary(0).values], call.session.host.threads)
-    case .vector, .pair: try Aggregate.count.whole([try PairAxis.column(call, 0)], call.session.host.threads)
+    case .dictionary: try Aggregate.count.whole([try call.dictionary(0).values], call.session.threads)
+    case .vector, .pair: try Aggregate.count.whole([try PairAxis.column(call, 0)], call.session.threads)
     case .resource:
       .int(try call[0].segmentedTable?.partitions().counted().rowCount ?? call[0].readableRows()?.rowCount ?? 1)
     default: .int(call[0].isNull ? 0 : 1)
@@ -110,8 +110,8 @@ extension StandardCatalog {
     if let tuple = call[0].tuple, tuple.count > 0,
       (0..<tuple.count).allSatisfy({ index in tuple.withCell(index) { $0.form == .vector } })
     {
-      return try aggregate.whole((0..<tuple.count).compactMap { tuple.cell(at: $0).vector }, call.session.host.threads)
+      return try aggregate.whole((0..<tuple.count).compactMap { tuple.cell(at: $0).vector }, call.session.threads)
     }
-    return try aggregate.whole([try call.aggregateColumn(0)], call.session.host.threads)
+    return try aggregate.whole([try call.aggregateColumn(0)], call.session.threads)
   }
 }

@@ -20,7 +20,7 @@ enum Summary {
     for (name, aggregate) in parts {
       let isCount = name == "nonNullCount" || name == "count"
       let result = try Vector.empty(isCount ? .long : .double)
-      for (_, column) in columns { try result.append(try aggregate.whole([column], call.session.host.threads)) }
+      for (_, column) in columns { try result.append(try aggregate.whole([column], call.session.threads)) }
       results.append(result)
     }
     results.append(try percentiles(columns.map { $0.1 }, percents, interpolation))

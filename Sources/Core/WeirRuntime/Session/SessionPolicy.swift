@@ -74,6 +74,9 @@ extension SessionContext {
     return host
   }
 
+  /// The threads of `host`, without a copy of its other services.
+  package var threads: any Threads { site.host.threads }
+
   var moduleDisk: any Disk { policy?.moduleDisk ?? site.host.disk }
 
   /// Whether the session has any policy. Setting it gives a session without one that of the site's clients.

@@ -18,7 +18,7 @@ extension Node {
 
   /// - Parameter wanted: a flag for each row; nil for all rows.
   private func eval(rows wanted: [Bool]?, _ frame: Frame) throws -> Cell {
-    func whole(_ node: Node) throws -> Cell { try node.eval(frame).withoutChain(frame.session.host.threads) }
+    func whole(_ node: Node) throws -> Cell { try node.eval(frame).withoutChain(frame.session.threads) }
     guard wanted?.contains(true) != false else { return try TrialRun.silently { try whole(self) } }
     var node: Node = self
     if !NestingLimit.isNearStackEnd, let operation = try asOperation(frame) {

@@ -101,7 +101,7 @@ package final class UnaryCallNode: Node {
         return feedsChain ? .chain(chain) : try chain.value(frame.session.host.threads)
       case .aggregate(let aggregate):
         guard value.isChain, let chain = try ElementChain.ofValues(value) else { return try call(value, frame) }
-        return try aggregate.whole(chain, frame.session.host.threads)
+        return try aggregate.whole(chain, frame.session.threads)
       }
     } catch { throw placed(error) }
   }
