@@ -221,6 +221,7 @@ var targets: [Target] = [
     imports: ["WeirRuntime", "WeirAnalytics", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
 
   cModule("CWeir", in: "Libraries", exclude: ["README.md", "Topics"]),
+  .target(name: "CPythonObjects", dependencies: ["CWeir"], path: "Sources/Libraries/CPythonObjects"),
   module(
     "Weir", in: "Libraries", hot,
     imports: [
@@ -236,7 +237,7 @@ var targets: [Target] = [
       "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
       "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries", "WeirStorage",
     ],
-    links: isShared ? ["CTermcap", "COlderGlibc", "CPlainFutex"] : [],
+    links: ["CPythonObjects"] + (isShared ? ["CTermcap", "COlderGlibc", "CPlainFutex"] : []),
     linker: isShared ? [sharedLibrary] : []),
 
   cModule("CTLS", in: "Server"),
