@@ -189,24 +189,6 @@ extension Vector {
     return vector
   }
 
-  /// A copy without some elements; nil for a vector whose elements differ in their width.
-  func without(_ deleted: DeletedRows) throws -> Vector? {
-    if let symbols = self as? SymbolVector {
-      guard let codes = try symbols.codes.without(deleted) as? FixedVector else { return nil }
-      return SymbolVector(codes: codes, dictionary: symbols.dictionary)
-    }
-    guard let all = self as? FixedVector else { return nil }
-    let rest: FixedVector = try FixedVector(type, count: count - deleted.rows.count, scale: scale)
-    let width: Int = storage.width
-    var start: Int = 0
-    for (passed, end) in (deleted.rows + [count]).enumerated() {
-      (rest.raw + (start - passed) * width).copyMemory(from: all.raw + start * width, byteCount: (end - start) * width)
-      start = end + 1
-    }
-    withExtendedLifetime(all) {}
-    return rest
-  }
-
   /// The elements of a LONG vector. They are valid while the vector lives.
   var positions: UnsafeBufferPointer<Int> { UnsafeBufferPointer(start: pointer(Int.self), count: count) }
 

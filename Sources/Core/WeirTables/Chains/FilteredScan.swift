@@ -125,8 +125,15 @@ extension ElementChain {
   /// - Parameter rows: ascending, at least one.
   fileprivate func values(_ start: Int, _ rows: UnsafeBufferPointer<Int32>) throws -> Vector {
     if case .values = step {
-      let isRun: Bool = Int(rows[rows.count - 1] - rows[0]) == rows.count - 1
-      return try values(isRun ? .range(start: start + Int(rows[0]), count: rows.count) : .some(start: start, rows))
+      let span: Int = Int(rows[rows.count - 1] - rows[0]) + 1
+      // Copying the runs between a few missing rows is quicker than picking each row.
+      guard (span - rows.count) * 256 <= rows.count else { return try values(.some(start: start, rows)) }
+      let all: Vector = try values(.range(start: start + Int(rows[0]), count: span))
+      guard span > rows.count else { return all }
+      let missing: [Int] = (0..<span - rows.count).map { gap in
+        gap + rows.indices.partitionPoint(where: { Int(rows[$0] - rows[0]) - $0 <= gap })
+      }
+      return try all.without(DeletedRows(missing)) ?? values(.some(start: start, rows))
     }
     guard rows.count > ElementChain.blockRows else { return try values(.some(start: start, rows)) }
     let result = try FixedVector(type, count: rows.count)
