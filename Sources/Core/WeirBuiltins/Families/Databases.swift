@@ -55,14 +55,14 @@ extension StandardCatalog {
       .vector(try StringVector(try DatabasePaths.database(call, 0).tableNames))
     },
     Builtin("dropDatabase(dbDir)", aliases: ["dropDB"]) { call in
-      try call.session.site.services.willRemoveFiles()
-      try call.session.databases.drop(try call.string(0))
+      let site: Site = call.session.site
+      try call.session.databases.drop(try call.string(0)) { try site.services.willRemove($0) }
       return .missing
     },
     Builtin("dropTable(dbHandle, tableName)") { call in
       let database = try DatabasePaths.database(call, 0)
-      try call.session.site.services.willRemoveFiles()
-      try call.session.databases.dropTable(try call.string(1), in: database)
+      let site: Site = call.session.site
+      try call.session.databases.dropTable(try call.string(1), in: database) { try site.services.willRemove($0) }
       return .missing
     },
     Builtin("truncate(dbUrl, tableName)") { call in

@@ -34,8 +34,7 @@ extension SessionContext {
     guard storesTables, let table = shared.value(name)?.databaseTable, table.name == name,
       table.database.directory == Self.tableDirectory
     else { return false }
-    try site.services.willRemoveFiles()
-    try databases.dropTable(name, in: table.database)
+    try databases.dropTable(name, in: table.database) { try site.services.willRemove($0) }
     try removeShared(name)
     return true
   }

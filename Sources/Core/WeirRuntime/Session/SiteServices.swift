@@ -1,4 +1,5 @@
 import Synchronization
+import WeirStorage
 import WeirTables
 
 /// State that a module above the runtime keeps for a site, such as its subscriptions.
@@ -11,9 +12,9 @@ package protocol SiteService: AnyObject, Sendable {
   /// - Throws: `.interrupted`
   func willReplace(_ name: String) throws
 
-  /// Called before a statement removes the files of a stored table. The caller holds no lock.
+  /// Called before a statement removes stored tables. The caller holds no lock.
   /// - Throws: `.interrupted`
-  func willRemoveFiles() throws
+  func willRemove(_ target: StoredTarget) throws
 
   /// Called when a shared object has lost its name.
   func didRemove(_ name: String)
@@ -65,7 +66,7 @@ package protocol SiteService: AnyObject, Sendable {
 
 extension SiteService {
   package func willReplace(_ name: String) throws {}
-  package func willRemoveFiles() throws {}
+  package func willRemove(_ target: StoredTarget) throws {}
   package func didRemove(_ name: String) {}
   package func didEndFeed(_ feed: Table, because reason: String) {}
   package func writeQueuedRows() throws {}
@@ -108,7 +109,7 @@ package struct SiteServices: ~Copyable, Sendable {
   func checkRemoval(of name: String) throws { for service in all { try service.checkRemoval(of: name) } }
   func willReplace(_ name: String) throws { for service in all { try service.willReplace(name) } }
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }
-  package func willRemoveFiles() throws { for service in all { try service.willRemoveFiles() } }
+  package func willRemove(_ target: StoredTarget) throws { for service in all { try service.willRemove(target) } }
   package func settle() throws { for service in all { try service.settle() } }
   package func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
 

@@ -42,6 +42,7 @@ extension DatabaseTable {
   /// - Parameter rows: those of an append, or the keys of an upsert.
   func writing(adding rows: [Vector]? = nil, deletes: Bool = false, _ body: () throws -> Void) throws {
     guard let round = WriteRound.ofTask else { return try holdingColumns(body) }
+    round.journal?.noteTarget(StoredTarget(database, table: number))
     let mark: WriteMark = try round.mark(for: self, adding: rows, deletes: deletes)
     guard !round.repeats(mark, in: current.positions) else { return }
     // A function in an `update` may write to other tables.

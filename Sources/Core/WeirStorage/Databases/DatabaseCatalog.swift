@@ -309,15 +309,18 @@ package final class DatabaseCatalog: Sendable {
   }
 
   /// Drops a database durably, after its writers have finished. Its files are deleted when their last readers end.
-  package func drop(_ directory: String, ifExists: Bool = false) throws {
-    try home.reserve.freeingSpace { try dropDatabase(directory, ifExists: ifExists) }
+  package func drop(
+    _ directory: String, ifExists: Bool = false, willRemove: (StoredTarget) throws -> Void = { _ in }
+  ) throws {
+    try home.reserve.freeingSpace { try dropDatabase(directory, ifExists: ifExists, willRemove) }
   }
 
-  private func dropDatabase(_ directory: String, ifExists: Bool) throws {
+  private func dropDatabase(_ directory: String, ifExists: Bool, _ willRemove: (StoredTarget) throws -> Void) throws {
     var isDone = try dropIfDamaged(directory)
     while !isDone, let database = try ifExists ? existing(directory) : database(directory) {
       try AccessGate.require(.drop, to: database.secured())
       try database.requireWritable()
+      try willRemove(StoredTarget(database))
       try home.locks.hold(LockClaims(exclusive: [database.resource]), .limited, in: database.chunkPath) {
         // Another drop may have come first, and the path may name a new database by now.
         isDone = !database.isDropped
@@ -514,8 +517,12 @@ package final class DatabaseCatalog: Sendable {
   }
 
   /// Drops a table after its writers have finished. Other tables can be opened meanwhile.
-  package func dropTable(_ name: String, in database: Database, ifExists: Bool = false) throws {
+  package func dropTable(
+    _ name: String, in database: Database, ifExists: Bool = false,
+    willRemove: (StoredTarget) throws -> Void = { _ in }
+  ) throws {
     try AccessGate.require(.drop, to: database.secured(table: name))
+    if let number = database.tableNumber(name) { try willRemove(StoredTarget(database, table: number)) }
     try home.reserve.freeingSpace { try removeTable(name, in: database, ifExists: ifExists) }
   }
 

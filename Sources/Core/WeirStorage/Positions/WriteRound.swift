@@ -20,6 +20,8 @@ package protocol RoundJournal: AnyObject, Sendable {
   func sync(through entry: Int) throws
   /// Has a table synced before the journal says that its rounds so far have finished.
   func noteUnsynced(_ table: AnyObject, sync: @escaping @Sendable () throws -> Void)
+  /// Records that it writes to a table of a database.
+  func noteTarget(_ target: StoredTarget)
   /// Reports a table that has a round which the journal has never known.
   func check(_ position: WritePosition)
 }

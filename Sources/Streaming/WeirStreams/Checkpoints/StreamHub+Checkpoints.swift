@@ -88,17 +88,18 @@ extension StreamHub {
 
   /// Makes the rounds so far final. A replay could not read the rows of a removed source, and would write its results
   /// again into the successor of a removed output, which has no positions.
-  package func willRemoveFiles() throws {
-    guard !Self.isInsideNode else { return }
-    for journal in monitor.withLock({ subscriptions }).compactMap(\.journal) {
+  package func willRemove(_ target: StoredTarget) throws {
+    // A handler may be waiting for a table that the transaction has locked.
+    guard !Self.isInsideNode, !TableTransaction.isRunning else { return }
+    for journal in monitor.withLock({ subscriptions }).compactMap(\.journal) where journal.uses(target) {
       try journal.settleIfPossible(syncsOffset: true)
     }
-    let leaders: [PipelineNode] = monitor.withLock {
-      pipelines.nodes.filter {
-        $0.pipeline?.nodes[0] === $0 && $0.pipeline?.nodes.contains { $0.journal != nil } == true
-      }
+    var seen: Set<ObjectIdentifier> = []
+    for (node, journal) in monitor.withLock({ pipelines.nodes.filter { $0.pipeline != nil }.map { ($0, $0.journal) } })
+    {
+      guard let journal, seen.insert(ObjectIdentifier(journal)).inserted, journal.uses(target) else { continue }
+      try awaitCheckpoints(of: node, storesOffsets: true)
     }
-    for node in leaders { try awaitCheckpoints(of: node, storesOffsets: true) }
   }
 
   /// Has subscriptions store the offsets that wait for the sync of their results.

@@ -57,8 +57,8 @@ extension StreamCatalog {
       try TableTransaction.requireNoStrictOne(toChange: "the files of a stream table")
       let (table, board) = (try streamTable(call), try PersistenceBoard.of(call.session))
       try table.require(.delete)
-      try call.session.site.services.willRemoveFiles()
-      if table.sink is TablePersistence {
+      if let persistence = table.sink as? TablePersistence {
+        try call.session.site.services.willRemove(persistence.target)
         try board.clear(table)
       } else {
         // Those that `disableTablePersistence` has left.

@@ -18,7 +18,6 @@ extension StreamCatalog {
       let (name, board) = (try call.string(0), try PersistenceBoard.of(call.session))
       for access in [TableAccess.read, .drop] { try call.session.shared.require(access, to: name) }
       if try call.session.catalog.graphs?.dropTable(name, call.session) == true { return .missing }
-      try call.session.site.services.willRemoveFiles()
       if let replicator = call.session.shared.value(name)?.table?.replicator {
         guard try !call.bool(1, default: false) else {
           throw KernelError.value("`force` is not supported for the HA stream table \(name). RefId: S03024")
@@ -30,9 +29,10 @@ extension StreamCatalog {
             "All subscriptions to the stream table \(name) must be canceled before it can be dropped. "
               + "Call getStreamingStat().pubTables to get the status of all stream tables. RefId: S03003")
         }
-        let isPersisted = table.sink is TablePersistence
+        let persistence: TablePersistence? = table.sink as? TablePersistence
+        if let persistence { try call.session.site.services.willRemove(persistence.target) }
         try call.session.removeShared(name)
-        if isPersisted { try board.removeFiles(of: name) }
+        if persistence != nil { try board.removeFiles(of: name) }
         try StreamHub.of(call.session).removeOffsets(ofTable: name)
       } else if try call.bool(1, default: false), try board.hasFiles(of: name) {
         try board.removeFiles(of: name)

@@ -27,6 +27,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     /// The tables that have got results: those with a queue, and the syncs of the others.
     var queued: [TablePersistence] = []
     var unsynced: [(table: ObjectIdentifier, sync: @Sendable () throws -> Void)] = []
+    var databaseTables: Set<StoredTarget> = []
     /// Each keeps the offsets from its round on back, until the results so far are durable.
     var receipts: [(number: Int, receipt: SubscriptionProgress.Receipt)] = []
     var receiptCount: Int = 0
@@ -269,6 +270,16 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     let key: ObjectIdentifier = ObjectIdentifier(table)
     state.withLock { own in if !own.unsynced.contains(where: { $0.table == key }) { own.unsynced.append((key, sync)) } }
     hasUnsyncedResults.store(true, ordering: .relaxed)
+  }
+
+  package func noteTarget(_ target: StoredTarget) { state.withLock { _ = $0.databaseTables.insert(target) } }
+
+  /// Whether its rounds have read or written a table.
+  func uses(_ target: StoredTarget) -> Bool {
+    state.withLock { own in
+      own.databaseTables.contains(where: target.includes) || own.unsynced.contains { $0.table == target.owner }
+        || (own.queued + own.sources.values).contains { $0.target == target }
+    }
   }
 
   /// Called before the queue of a table gets results.

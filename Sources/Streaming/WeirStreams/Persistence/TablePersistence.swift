@@ -32,6 +32,7 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
 
   var isDurable: Bool { true }
   var version: Int { 0 }
+  var target: StoredTarget { StoredTarget(files) }
   /// The rows of a pipeline go alone, because they have a mark.
   var waiting: AppendQueue? { appends != nil && WriteRound.ofTask == nil ? appends : nil }
 

@@ -179,17 +179,18 @@ final class DropStoredAction: CatalogAction {
   }
 
   override func carryOut(_ frame: Frame, _ databases: DatabaseCatalog) throws {
-    try frame.session.site.services.willRemoveFiles()
     for (name, table) in names {
       let directory = try name.directory(frame.session)
       if ifExists, table != nil, try !databases.exists(directory) { continue }
       guard let table else {
-        try databases.drop(directory, ifExists: ifExists)
+        try databases.drop(directory, ifExists: ifExists) { try frame.session.site.services.willRemove($0) }
         continue
       }
       let database = try databases.database(directory)
       if ifExists, !database.tableNames.contains(table) { continue }
-      try databases.dropTable(table, in: database, ifExists: ifExists)
+      try databases.dropTable(table, in: database, ifExists: ifExists) {
+        try frame.session.site.services.willRemove($0)
+      }
     }
   }
 }
