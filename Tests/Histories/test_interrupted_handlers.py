@@ -10,7 +10,19 @@ from running import seeds
 
 # `pause` follows each write. `add` appends a row for each key, and `known` returns the keys of the table.
 ADD = "n = sum(rows.v); update t set v = v + n where k = 0; pause()"
+HELPERS = """def bump(mutable t, x) { update t set v = v + 1 where k = x; pause() }
+def addAll(mutable t, keys) { add(t, [keys[0]], [1]); if (size(keys) > 1) addAll(t, keys[1:]) }
+def addMissing(rows) { t = target(); for (x in rows.k) if (not x in known(t)) add(t, [x], [1]) }
+def missing(rows): rows.k[!(rows.k in known(target()))]
+def fresh(rows) { keys = known(target()); return select * from rows where not k in keys }
+shape = table(1:0, `k`v, [INT, LONG])
+e = createReactiveStateEngine("e", <[k, v]>, shape, shape, outputHandler=addMissing, msgAsTable=true)"""
 HANDLERS = {
+    "update in a function": """for (x in rows.k) {
+      if (x in known(t)) { bump(t, x) } else { t.append!(table([x] as k, [1l] as v)); pause() }
+    }""",
+    "recursion": "if (size(missing(rows))) addAll(t, missing(rows))",
+    "callback": "getStreamEngine(`e).append!(rows)",
     "marker": f"if (not -1 in known(t)) add(t, [-1], [0]); {ADD}; delete from t where k = -1; pause()",
     "omitted delete": f"if (-1 in known(t)) delete from t where k = -1; pause(); {ADD}; add(t, [-1], [0])",
     "omitted update": f"if (not 5 in known(t)) {{ {ADD}; add(t, rows.k, rows.v) }}; {ADD}",
@@ -29,6 +41,7 @@ HANDLERS = {
     "missing ids, then all": """new = select * from rows where not k in known(t)
     if (size(new)) add(t, new.k, new.v)
     add(t, rows.k, rows.v)""",
+    "two appends": "add(t, rows.k, rows.v); add(t, rows.k, -rows.v)",
     "total": "add(t, [0], [sum(rows.v) + exec max(v) from t])",
     "two totals": "add(t, [0], [sum(rows.v) + exec max(v) from t]); add(t, [1], [exec sum(v) from t])",
     "total in a loop": "for (x in rows.v) add(t, [0], [x + exec max(v) from t])",
@@ -55,13 +68,13 @@ TARGETS = {
     "mvcc": (
         f"""folder = getHomeDir() + "/mvcc"
         if (not exists(folder)) made = mvccTable(1:0, `k`v, [INT, LONG], folder, `t).append!({FIRST})
-        share loadMvccTable(folder, `t) as target""",
-        "objByName(`target)",
+        share loadMvccTable(folder, `t) as kept""",
+        "objByName(`kept)",
     ),
     "stream": (
-        f"""enableTableShareAndPersistence(streamTable(1:0, `k`v, [INT, LONG]), `target, asynWrite=false)
-        if (size(target) == 0) made = target.append!({FIRST})""",
-        "objByName(`target)",
+        f"""enableTableShareAndPersistence(streamTable(1:0, `k`v, [INT, LONG]), `kept, asynWrite=false)
+        if (size(kept) == 0) made = kept.append!({FIRST})""",
+        "objByName(`kept)",
     ),
 }
 PIPELINES = {
@@ -75,41 +88,55 @@ PIPELINES = {
         "appendOrcaStreamTable(`ticks, {})",
     ),
 }
+# A replay makes fewer calls of functions in these graphs.
+STEPS = {
+    "failing row": """def checked(rows) { if (6 in rows.k) throw "six"; handle(rows) }
+    out = ticks.sink(checked)""",
+    "idle sink": """def first(rows) { t = target(); add(t, rows.k, rows.v) }
+    branches = ticks.map(rows -> rows).fork(2)
+    out = branches[0].map(fresh).sink(first)
+    out = branches[1].map(rows -> rows).sink(handle)""",
+}
+GRAPH = "g = createStreamGraph(`g); ticks = g.source(`ticks, `k`v, [INT, LONG])\n%s\ng.submit()"
+WIRINGS = PIPELINES | {name: (GRAPH % steps, PIPELINES["graph"][1]) for name, steps in STEPS.items()}
 
 
-def play(handler: str, target: str, pipeline: str, kill_at: int | None) -> tuple[list, int]:
+def play(handler: str, target: str, pipeline: str, kill_at: int | None, edit: str = "") -> tuple[list, int]:
     """Feeds two batches, and kills the process at a pause of the second one, or after it.
 
     Returns the rows of the target, and the number of pauses of the second batch in the last run.
     """
-    (creation, table), (wiring, append) = TARGETS[target], PIPELINES[pipeline]
+    (creation, table), (wiring, append) = TARGETS[target], WIRINGS[pipeline]
     start = f"""{creation}
-    share table([-1000] as count) as pauses
+    counter = syncDict(["count"], [-1000], `pauses)
     def pause() {{
       counter = objByName(`pauses)
-      update counter set count = count + 1
-      if (counter.count[0] == KILL_AT) {{ mkdir("paused"); sleep(60000) }}
+      counter["count"] += 1
+      if (counter["count"] == KILL_AT) {{ mkdir("paused"); sleep(60000) }}
     }}
     def known(t): exec k from t
     def add(mutable t, keys, values) {{ t.append!(table(int(keys) as k, long(values) as v)); pause() }}
+    def target(): {table}
+    {HELPERS}
     def handle(rows) {{
-      t = {table}
+      t = target()
       {HANDLERS[handler]}
+      EDIT
     }}
     {wiring}"""
     feed = append.format("table({0} as k, long({0}) as v)") + "; flushStreaming()"
     with Process() as weir:
-        first = start.replace("KILL_AT", str(kill_at or -1))
-        answers = weir.run(first, feed.format("1 2"), "update pauses set count = 0")
+        first = start.replace("KILL_AT", str(kill_at or -1)).replace("EDIT", edit)
+        answers = weir.run(first, feed.format("1 2"), 'pauses["count"] = 0')
         if kill_at is None:
             answers += weir.run(feed.format("5 6 7"))
         else:
             weir.kill_during(feed.format("5 6 7") + '; mkdir("paused")', 30, until=weir.directory / "paused")
             weir.restart()
-            answers += weir.run(start.replace("KILL_AT", "-1"), "flushStreaming()")
-        answers += weir.run(f"select * from {table} order by k, v", "pauses.count[0]")
+            answers += weir.run(start.replace("KILL_AT", "-1").replace("EDIT", ""), "flushStreaming()")
+        answers += weir.run(f"select * from {table} order by k, v", 'pauses["count"]')
         assert [answer.error for answer in answers if answer.error] == []
-        assert "failed" not in weir.notices()
+        assert pipeline == "failing row" or "failed" not in weir.notices()
         return answers[-2].data, answers[-1].data
 
 
@@ -123,6 +150,42 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     assert expected != [(0, 0)]
     for kill_at in range(1, pause_count + 2):
         assert play(handler, target, pipeline, kill_at)[0] == expected, (target, pipeline, kill_at)
+
+
+@pytest.mark.parametrize("steps", STEPS)
+@pytest.mark.parametrize("handler", ["two appends", "two totals"])
+def test_a_replay_with_fewer_calls(handler: str, steps: str) -> None:
+    expected, pause_count = play(handler, "dfs", steps, None)
+    for kill_at in range(1, pause_count + 1):
+        assert play(handler, "dfs", steps, kill_at)[0] == expected, kill_at
+
+
+@pytest.mark.parametrize("kill_at", [1, 2])
+def test_an_edit_after_the_kill(kill_at: int) -> None:
+    later_write = "notes = select * from rows; notes.append!(rows)"
+    expected, _ = play("two appends", "dfs", "subscription", None)
+    assert play("two appends", "dfs", "subscription", kill_at, later_write)[0] == expected
+
+
+def test_each_with_a_built_in() -> None:
+    start = f"""{TARGETS["stream"][0]}
+    def handle(rows) {{
+      t = objByName(`kept)
+      new = rows.k[!(rows.k in t.k)]
+      if (size(new)) each(tableInsert{{t}}, new, long(new))
+    }}
+    {PIPELINES["subscription"][0]}"""
+    feed = """def feed() {
+      objByName(`ticks).append!(table(1..5000 as k, long(1..5000) as v))
+      do { sleep(1) } while (size(objByName(`kept)) < 20)
+      mkdir("paused")
+    }
+    feed()"""
+    with Process() as weir:
+        weir.run(start)
+        weir.kill_during(feed, 30, until=weir.directory / "paused")
+        weir.restart()
+        assert weir.run(start, "flushStreaming(); exec k from kept")[-1].data == list(range(5001))
 
 
 @pytest.mark.parametrize("handler", ['seriesTable("p.t")', 'append!{seriesTable("p.t")}'])

@@ -170,7 +170,7 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   private func runPlaced(_ frame: Frame, isComplete: Bool) throws -> Cell {
     let state: UnsafeMutablePointer<ExecutionState> = frame.state
     let statement: ScriptPlace? = ScriptPlace.current.value
-    guard statement?.isStatement == true, !state.pointee.needsEachCall, let body = code.placedBody else {
+    guard statement?.isStatement == true, !state.pointee.needsEachCall, let body = code.placedBody.action else {
       return try state.running(at: statement?.unordered) { try run(frame, isComplete: isComplete) }
     }
     try prepare(frame, isComplete: isComplete)

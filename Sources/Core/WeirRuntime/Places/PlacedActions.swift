@@ -68,26 +68,41 @@ extension UnsafeMutablePointer<ExecutionState> {
 }
 
 extension Function {
-  /// Whether a call runs a `PlacedBody`, and nothing else.
-  fileprivate var hasPlacedBody: Bool {
-    (self as? PartialFunction)?.target.hasPlacedBody ?? ((self as? ScriptFunction)?.code.placedBody != nil)
+  /// The `PlacedBody.signature` if a call runs such a body, and nothing else.
+  fileprivate var placeSignature: UInt64? {
+    if let partial = self as? PartialFunction { return partial.target.placeSignature }
+    guard let body = (self as? ScriptFunction)?.code.placedBody, body.action != nil else { return nil }
+    return body.signature
   }
 }
 
 extension SessionContext {
   /// Runs a pipeline's call of a function, whose changes of stored tables then get places in the task's round.
-  /// - Parameter function: nil for a call that has no fixed order among those of its round.
+  /// - Parameter rows: the input of a step of a graph, which may have several calls in a round.
   package func placingWrites<Value: ~Copyable>(
-    of function: Function?, _ call: () throws -> Value
+    of function: Function, over rows: [Vector] = [], _ call: () throws -> Value
   ) rethrows -> Value {
-    let outer: ScriptPlace? = ScriptPlace.current.value
-    let round: WriteRound? = WriteRound.ofTask.flatMap { function?.hasPlacedBody == true ? $0 : nil }
-    guard round != nil || outer != nil else { return try call() }
-    return try state.running(at: round.flatMap(ScriptPlace.root) ?? outer?.unordered, call)
+    guard let round = WriteRound.ofTask, let signature = function.placeSignature else { return try call() }
+    var key: UInt64 = signature
+    if let count = rows.first?.count, count > 0 {
+      let ends: UInt32 = WriteRound.checksum(of: rows.flatMap { [$0.slice(0, 1), $0.slice(count - 1, 1)] })
+      key &+= round.stepKey &+ UInt64(ends) << 32 &+ UInt64(count)
+    }
+    return try state.running(at: ScriptPlace.root(key, in: round), call)
   }
 
   /// Returns the place of a built-in's loop over calls of a function; nil if they need none.
   func placeOfCalls(of function: Function) -> ScriptPlace? {
-    state.pointee.placesCalls && function.hasPlacedBody ? ScriptPlace.current.value?.nextCall() : nil
+    guard state.pointee.placesCalls, !function.runsScript || function.placeSignature != nil else { return nil }
+    return ScriptPlace.current.value?.nextCall()
+  }
+
+  /// Takes the task out of a statement of another session, which does not count the turns of this one.
+  /// - Returns: the place to restore; nil for none.
+  @inline(never)
+  func leavePlace() -> ScriptPlace? {
+    guard !state.pointee.placesCalls, let place = ScriptPlace.current.value, place.isStatement else { return nil }
+    ScriptPlace.current.value = place.unordered
+    return place
   }
 }

@@ -1,3 +1,4 @@
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -6,10 +7,12 @@ import WeirTables
 ///
 /// A statement is numbered by the most writes that can follow it. The last writes of two branches thus share a place,
 /// and a replay that finds its own row does not update it in place of the append.
-struct PlacedBody: @unchecked Sendable {
+final class PlacedBody: @unchecked Sendable {
   // Unchecked: actions do not change after they are made.
   /// Nil for a function without such statements.
   private(set) var action: Action?
+  /// Changes with each edit that could move a place.
+  let signature: UInt64
   private let writes: [SourceSpan]
   private let mentions: [SourceSpan]
 
@@ -17,7 +20,8 @@ struct PlacedBody: @unchecked Sendable {
     let finder: WriteFinder = WriteFinder(code)
     writes = finder.writes
     mentions = finder.mentions
-    guard let body = code.body, !writes.isEmpty else { return }
+    signature = WriteMark.key(finder.texts)
+    guard let body = code.body, !writes.isEmpty, !finder.hasUnknownCalls else { return }
     var count: Int = 0
     action = copy(body, &count, afterExit: 0)
   }
@@ -80,11 +84,12 @@ struct PlacedBody: @unchecked Sendable {
 }
 
 extension FunctionCode {
-  /// The `PlacedBody`, which is made at the first request.
-  var placedBody: Action? {
+  /// It is made at the first request.
+  var placedBody: PlacedBody {
     placed.withLock { known in
-      known = known ?? PlacedBody(self)
-      return known
-    }?.action
+      let body: PlacedBody = known ?? PlacedBody(self)
+      known = body
+      return body
+    }
   }
 }

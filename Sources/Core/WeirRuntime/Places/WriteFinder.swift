@@ -10,6 +10,10 @@ struct WriteFinder: TreeWalker {
   private(set) var writes: [SourceSpan] = []
   /// The uses of such functions as values, whose calls may have no fixed order.
   private(set) var mentions: [SourceSpan] = []
+  /// Whether it calls itself or a variable. Its first write may then be that of any remaining row.
+  private(set) var hasUnknownCalls: Bool = false
+  /// The text of the function, after those of its callees with writes.
+  private(set) var texts: String = ""
   private let code: FunctionCode
   /// Whether each function that was reached writes; false while it is being visited.
   private var callees: [ObjectIdentifier: Bool]
@@ -30,6 +34,7 @@ struct WriteFinder: TreeWalker {
     case .block(let body): for statement in body { collect(from: statement) }
     default: break
     }
+    if !writes.isEmpty { texts += TreePrinter().text(code.definition) }
   }
 
   mutating func walk(_ statement: inout Statement) throws {
@@ -61,10 +66,18 @@ struct WriteFinder: TreeWalker {
     let name: String = Self.name(of: call.callee) ?? ""
     // These two give each of their calls a place.
     if name == "each" || name == "loop", parts.count > 1 { parts.removeFirst() }
+    if let callee = Self.name(of: parts.first), callee == code.definition.name?.text || isVariable(callee, expression) {
+      hasUnknownCalls = true
+    }
     let fillsContainer: Bool =
       Self.writers.contains(name) && containers.contains(Self.name(of: parts.dropFirst().first) ?? "")
     if try isWriter(parts.removeFirst()), !fillsContainer { writes.append(expression.span) }
     for var part in parts { try walk(&part) }
+  }
+
+  /// `x.size()` calls a function, also if a variable has that name.
+  private func isVariable(_ name: String, _ call: Expression) -> Bool {
+    if case .methodCall = call.kind { false } else { code.slots[name] != nil }
   }
 
   /// Whether a call of the expression may write. It also walks the parts that are evaluated for the call.
@@ -76,6 +89,7 @@ struct WriteFinder: TreeWalker {
       if let known = callees[ObjectIdentifier(function.code)] { return known }
       let inner: WriteFinder = WriteFinder(function.code, callees: callees)
       callees = inner.callees
+      texts += inner.texts
       callees[ObjectIdentifier(function.code)] = !inner.writes.isEmpty
       return !inner.writes.isEmpty
     case .lambda(var function): return try bodyWrites(&function)

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -45,6 +46,8 @@ extension SessionContext {
   /// Runs `body`, which may wait, as a task of the session's host; `cancellation` stops it.
   package func asTask<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     let lender: Cancellation? = cancellation.isBorrowed ? Cancellation.ofTask : nil
+    let place: ScriptPlace? = leavePlace()
+    defer { if let place { ScriptPlace.current.value = place } }
     return try host.threads.asTask {
       try rowOrigin.actingByDefault {
         try SessionContext.ofTask.withValue(self) {

@@ -1,14 +1,14 @@
 import Synchronization
 import WeirHost
 
-/// How far a function of a script has come in a round: its statement, and the calls and turns of loops around that.
+/// How far one call of a pipeline's function has come: its statement, and the calls and turns of loops around that.
 ///
-///     let call: ScriptPlace = ScriptPlace.root(in: round)
-///     try ScriptPlace.current.withValue(call.statement(before: 0)) { try append() }
+///     let call: ScriptPlace = ScriptPlace.root(key, in: round)
+///     try ScriptPlace.current.withValue(call.nextCall().statement(before: 0)) { try append() }
 ///
-/// Paths ascend in lexicographic order while the round runs. A table that has the change of one place thus has those of
-/// all earlier places, whatever values a replay computes for them. Statements and turns are counted from the end, so
-/// they keep their places when a replay leaves out the work that it finds done.
+/// A path begins with the key of that call, and ascends in lexicographic order while the call runs. A table that has
+/// the change of one place thus has those of all earlier places, whatever values a replay computes for them. Statements
+/// and turns are counted from the end, so they keep their places when a replay leaves out the work that it finds done.
 package final class ScriptPlace: Sendable {
   package static let current: TaskLocal<ScriptPlace> = TaskLocal<ScriptPlace>()
 
@@ -24,10 +24,10 @@ package final class ScriptPlace: Sendable {
     self.isStatement = isStatement
   }
 
-  /// Returns the place from which a pipeline calls a function; nil within a function that has no place.
-  package static func root(in round: WriteRound) -> ScriptPlace? {
-    if let outer = current.value, outer.round === round { return outer.isStatement ? outer : nil }
-    return ScriptPlace([round.callCount.wrappingAdd(1, ordering: .relaxed).newValue], in: round, isStatement: true)
+  /// Returns the place from which a pipeline calls a function.
+  /// - Parameter key: tells the call from the others of the round, which a replay may leave out.
+  package static func root(_ key: UInt64, in round: WriteRound) -> ScriptPlace {
+    ScriptPlace([round.unusedCallKey(from: key)], in: round, isStatement: true)
   }
 
   /// - Parameter count: the most statements that may write after it, or the number of later turns.

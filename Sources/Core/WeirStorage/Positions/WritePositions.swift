@@ -6,17 +6,22 @@ package struct WritePosition: Sendable, Equatable {
   fileprivate let writer: UInt64
   package let round: Int
   fileprivate var ordinal: Int
-  fileprivate var place: [UInt32] = []
+  /// The last place of each call, by the first number of its path.
+  fileprivate var places: [UInt32: [UInt32]] = [:]
   fileprivate var editCounts: SIMD2<UInt32> = .zero
   fileprivate var checksums: Set<UInt32> = []
 
   /// Whether the table has this change.
   package func covers(_ mark: WriteMark) -> Bool {
     guard round == mark.round, ordinal != .max else { return round >= mark.round }
-    let hasPlace: Bool = !mark.place.isEmpty && !place.lexicographicallyPrecedes(mark.place)
+    if mark.isPlaced, let last = mark.place.first.flatMap({ places[$0] }) {
+      // A longer path belongs to another branch, whose write is within a function.
+      if !last.lexicographicallyPrecedes(mark.place) || mark.place.starts(with: last) { return true }
+      // Another call may be this one before an edit of its function.
+      if places.count == 1, mark.identity != .order { return false }
+    }
     return switch mark.identity {
-    case .order: mark.ordinal <= ordinal || hasPlace
-    case .place: hasPlace
+    case .order: mark.ordinal <= ordinal
     case .rows(let checksum): checksums.contains(checksum)
     case .edit: all(mark.editCounts .<= editCounts)
     }
@@ -26,7 +31,7 @@ package struct WritePosition: Sendable, Equatable {
   fileprivate mutating func formUnion(_ other: WritePosition) {
     ordinal = max(ordinal, other.ordinal)
     guard ordinal != .max else { return self = WritePosition(writer: writer, round: round, ordinal: .max) }
-    if place.lexicographicallyPrecedes(other.place) { place = other.place }
+    places.merge(other.places) { $0.lexicographicallyPrecedes($1) ? $1 : $0 }
     editCounts = pointwiseMax(editCounts, other.editCounts)
     checksums.formUnion(other.checksums)
   }
@@ -52,7 +57,7 @@ package struct WritePositions: Sendable, Equatable {
   package static let mark: FormatMark = "weirpos1"
   /// Each fresh start of a pipeline is a new writer, so the one that has not written for longest is forgotten.
   private static let writersMax: Int = 4096
-  /// Set in the stored number of checksums if a place and the edit counts follow them.
+  /// Set in the stored number of checksums if the places and the edit counts follow them.
   private static let placeFlag: UInt32 = 1 << 31
 
   /// The latest writer comes last.
@@ -69,7 +74,7 @@ package struct WritePositions: Sendable, Equatable {
   package mutating func add(_ mark: WriteMark) {
     var position: WritePosition = WritePosition(writer: mark.writer, round: mark.round, ordinal: mark.ordinal)
     if mark.ordinal != .max {
-      position.place = mark.place
+      if let call = mark.place.first { position.places = [call: mark.place] }
       position.editCounts = mark.editCounts
       if case .rows(let checksum) = mark.identity { position.checksums = [checksum] }
     }
@@ -99,10 +104,10 @@ package struct WritePositions: Sendable, Equatable {
       encoder.add(position.writer)
       encoder.add(Int64(position.round))
       encoder.add(Int64(position.ordinal))
-      let hasPlace: Bool = !position.place.isEmpty || position.editCounts != .zero
+      let hasPlace: Bool = !position.places.isEmpty || position.editCounts != .zero
       encoder.add(UInt32(position.checksums.count) | (hasPlace ? Self.placeFlag : 0))
       for checksum in position.checksums.sorted() { encoder.add(checksum) }
-      if hasPlace { encoder.add(place: position.place, position.editCounts) }
+      if hasPlace { encoder.add(position.places.keys.sorted().compactMap { position.places[$0] }, position.editCounts) }
     }
   }
 
@@ -123,7 +128,9 @@ package struct WritePositions: Sendable, Equatable {
       var position: WritePosition = WritePosition(writer: writer, round: round, ordinal: try decoder.count())
       let count: UInt32 = try decoder.number()
       for _ in 0..<count & ~Self.placeFlag { position.checksums.insert(try decoder.number()) }
-      if count & Self.placeFlag != 0 { try decoder.read(place: &position.place, &position.editCounts) }
+      for place in count & Self.placeFlag == 0 ? [] : try decoder.places(&position.editCounts) {
+        if let call = place.first { position.places[call] = place }
+      }
       all.append(position)
     }
   }
@@ -142,11 +149,11 @@ extension WriteMark {
     guard identity != .order || !place.isEmpty else { return encoder.add(Int64(-1)) }
     switch identity {
     case .order: encoder.add(Int64(1) << 32)
-    case .place: encoder.add(Int64(2) << 32)
-    case .edit: encoder.add(Int64(3) << 32)
-    case .rows(let checksum): encoder.add(Int64(4) << 32 | Int64(checksum))
+    case .edit: encoder.add(Int64(2) << 32)
+    case .rows(let checksum): encoder.add(Int64(3) << 32 | Int64(checksum))
     }
-    encoder.add(place: place, editCounts)
+    encoder.add(UInt8(isPlaced ? 1 : 0))
+    encoder.add([place], editCounts)
   }
 
   /// - Throws: `.io`
@@ -157,25 +164,32 @@ extension WriteMark {
     let word: Int64 = try decoder.number()
     switch word >> 32 {
     case -1, 1: identity = .order
-    case 2: identity = .place
-    case 3: identity = .edit
-    case 0, 4: identity = .rows(UInt32(truncatingIfNeeded: word))
+    case 2: identity = .edit
+    case 0, 3: identity = .rows(UInt32(truncatingIfNeeded: word))
     default: throw decoder.next.newer("an unknown kind of mark")
     }
-    if word >> 32 > 0 { try decoder.read(place: &place, &editCounts) }
+    guard word >> 32 > 0 else { return }
+    isPlaced = try decoder.number(UInt8.self) != 0
+    place = try decoder.places(&editCounts).first ?? []
   }
 }
 
 extension ByteEncoder {
-  fileprivate mutating func add(place: [UInt32], _ editCounts: SIMD2<UInt32>) {
-    add(UInt32(place.count))
-    for number in place + [editCounts.x, editCounts.y] { add(number) }
+  fileprivate mutating func add(_ places: [[UInt32]], _ editCounts: SIMD2<UInt32>) {
+    for number in [editCounts.x, editCounts.y, UInt32(places.count)] { add(number) }
+    for place in places { for number in [UInt32(place.count)] + place { add(number) } }
   }
 }
 
 extension ByteDecoder {
-  fileprivate mutating func read(place: inout [UInt32], _ editCounts: inout SIMD2<UInt32>) throws {
-    for _ in 0..<(try number(UInt32.self)) { place.append(try number()) }
+  fileprivate mutating func places(_ editCounts: inout SIMD2<UInt32>) throws -> [[UInt32]] {
     editCounts = SIMD2(try number(), try number())
+    var places: [[UInt32]] = []
+    for _ in 0..<(try number(UInt32.self)) {
+      var place: [UInt32] = []
+      for _ in 0..<(try number(UInt32.self)) { place.append(try number()) }
+      places.append(place)
+    }
+    return places
   }
 }

@@ -41,7 +41,7 @@ package final class WriteRound: @unchecked Sendable {
   package enum Durability { case atCommit, afterQueue }
 
   private struct Changes {
-    /// The number of changes that have rows or a place.
+    /// The number of changes with rows.
     var count: Int = 0
     var place: [UInt32] = []
     var editCounts: SIMD2<UInt32> = .zero
@@ -52,6 +52,8 @@ package final class WriteRound: @unchecked Sendable {
   private struct State {
     var changes: [ObjectIdentifier: Changes] = [:]
     var noteCounts: [UInt64: Int] = [:]
+    var callCounts: [UInt64: UInt32] = [:]
+    var callKeys: Set<UInt32> = []
   }
 
   package static let current: TaskLocal<WriteRound> = TaskLocal<WriteRound>(isInherited: true)
@@ -71,8 +73,6 @@ package final class WriteRound: @unchecked Sendable {
   package let hasChanges: Atomic<Bool> = Atomic(false)
   /// Whether a script makes the changes, and so may look at the tables first.
   private let runsScript: Bool
-  /// The number of functions that the pipeline has called with a `ScriptPlace`.
-  let callCount: Atomic<UInt32> = Atomic(0)
   private let notes: [UInt64: [UInt8]]
   private let state: Mutex<State> = Mutex(State())
 
@@ -107,6 +107,8 @@ package final class WriteRound: @unchecked Sendable {
 
   package var isMuted: Bool { number == 0 && given == nil }
 
+  package var stepKey: UInt64 { journal?.stepKey ?? 0 }
+
   package static var ofTask: WriteRound? { current.value }
 
   /// Runs `body` in a round, or outside of all.
@@ -139,39 +141,39 @@ package final class WriteRound: @unchecked Sendable {
     hasChanges.store(true, ordering: .relaxed)
     // Such a table has all changes of a finished round, so their order identifies them.
     let isOrdered: Bool = !runsScript || history == .finished && durability == .atCommit
-    let key: ObjectIdentifier = ObjectIdentifier(table)
-    let place: [UInt32]? = nextPlace(in: key)
-    let columns: [Vector]? = runsScript && place == nil ? rows() : []
+    let columns: [Vector]? = runsScript ? rows() : []
     let sum: UInt32 = isOrdered ? 0 : Self.checksum(of: columns ?? [])
-    return state.withLock { own in
+    let key: ObjectIdentifier = ObjectIdentifier(table)
+    var mark: WriteMark = WriteMark(writer: writer, round: number, ordinal: 0)
+    if let statement = ScriptPlace.current.value, statement.isStatement, statement.round === self {
+      mark.place = statement.nextPart()
+      mark.isPlaced = true
+    }
+    state.withLock { own in
       var changes: Changes = own.changes.removeValue(forKey: key) ?? Changes()
       defer { own.changes[key] = changes }
       if columns == nil { changes.editCounts[deletes ? 1 : 0] += 1 } else { changes.count += 1 }
-      var mark: WriteMark = WriteMark(writer: writer, round: number, ordinal: changes.count)
-      if let place { changes.place = place }
-      if place != nil || !isOrdered { mark.place = changes.place }
-      guard !isOrdered else { return mark }
+      mark.ordinal = changes.count
+      if mark.isPlaced { changes.place = mark.place } else { mark.place = changes.place }
+      guard !isOrdered else { return }
       mark.editCounts = changes.editCounts
-      if place != nil {
-        mark.identity = .place
-      } else if columns == nil {
-        mark.identity = .edit
-      } else {
-        // Rows that follow a further delete are new, because that delete may have removed the stored ones.
-        let salted: UInt32 = sum &+ changes.editCounts[1] &* 0x85EB_CA6B
-        changes.occurrences[salted, default: 0] += 1
-        mark.identity = .rows(salted &+ changes.occurrences[salted, default: 0] &* 0x9E37_79B9)
-      }
-      return mark
+      guard columns != nil else { return mark.identity = .edit }
+      // Rows that follow a further delete are new, because that delete may have removed the stored ones.
+      let salted: UInt32 = sum &+ changes.editCounts[1] &* 0x85EB_CA6B
+      changes.occurrences[salted, default: 0] += 1
+      mark.identity = .rows(salted &+ changes.occurrences[salted, default: 0] &* 0x9E37_79B9)
     }
+    return mark
   }
 
-  /// Returns the place of the task's next change of a table; nil outside of a statement with a place.
-  private func nextPlace(in table: ObjectIdentifier) -> [UInt32]? {
-    guard let statement = ScriptPlace.current.value, statement.isStatement, statement.round === self else { return nil }
-    let place: [UInt32] = statement.nextPart()
-    // A thread of `peach` may have led to a later call of the pipeline. The table would skip this change after it.
-    return state.withLock { $0.changes[table]?.place.lexicographicallyPrecedes(place) == false } ? nil : place
+  /// Returns the first number of a `ScriptPlace`, which no other call of the round has.
+  func unusedCallKey(from key: UInt64) -> UInt32 {
+    state.withLock { own in
+      own.callCounts[key, default: 0] += 1
+      var short: UInt32 = UInt32(truncatingIfNeeded: key ^ key >> 32) &+ own.callCounts[key, default: 0] &* 0x9E37_79B9
+      while !own.callKeys.insert(short).inserted { short &+= 1 }
+      return short
+    }
   }
 
   /// Whether a table has a change from an earlier run. No position keeps a new round out.
@@ -182,7 +184,7 @@ package final class WriteRound: @unchecked Sendable {
     return history != .none && position.covers(mark)
   }
 
-  private static func checksum(of columns: [Vector]) -> UInt32 {
+  package static func checksum(of columns: [Vector]) -> UInt32 {
     var sum: UInt32 = 0
     for column in columns {
       if let fixed = column as? FixedVector {

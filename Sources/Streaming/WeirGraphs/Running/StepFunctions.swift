@@ -16,8 +16,6 @@ final class ScriptStep: BatchFunction {
   private var seededRound: Int?
   /// Whether a later step needs the result.
   var isResultUsed: Bool = true
-  /// Whether it is one of several parallel copies, whose calls have no fixed order.
-  var isCopy: Bool = false
   /// The names of the columns that later steps expect. A result that has them in another order is rearranged.
   var resultNames: [String] = []
   /// Nil in a graph without variables.
@@ -70,7 +68,7 @@ final class ScriptStep: BatchFunction {
     if round != seededRound { session.seedForRound() }
     seededRound = round
     let result: Cell = try GraphVariables.current.withValue(variables) {
-      try session.placingWrites(of: isCopy ? nil : function) {
+      try session.placingWrites(of: function, over: rows.columns) {
         try session.callFromOutside(function, slab.cells, count: ownKeys.count + 1)
       }
     }
