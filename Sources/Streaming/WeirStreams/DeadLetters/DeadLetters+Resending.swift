@@ -61,7 +61,7 @@ extension DeadLetters {
       for _ in 0..<(try decoder.count()) { offsets.append(try decoder.count()) }
       state.withLock { own in for offset in offsets where !own.ledger[offset].isSettled { own.ledger[offset] = .taken }
       }
-      try append(step, try JournalRows.columns(from: &decoder))
+      try append(step, try RoundRows.columns(from: &decoder))
     }
   }
 
@@ -98,7 +98,7 @@ extension DeadLetters {
       encoder.add(step)
       encoder.add(UInt64(entries.count))
       for entry in entries { encoder.add(UInt64(entry.offset)) }
-      return try JournalRows.encoded(columns).map { encoder.bytes + $0 } ?? []
+      return try RoundRows.encoded(columns).map { encoder.bytes + $0 } ?? []
     }
     do { try owner.rounds.run(call: Self.resendingRound, with: bytes, send) } catch  where isTaken {
       failure = failure ?? error

@@ -12,7 +12,7 @@ extension StreamEngine {
   ) throws -> Int {
     var count: Int = 0
     func bytes() throws -> [UInt8] {
-      guard let rows = try JournalRows.encoded(columns) else { return [.max] }
+      guard let rows = try RoundRows.encoded(columns) else { return [.max] }
       return [UInt8(input), writesResults ? 1 : 0] + rows
     }
     try rounds.run(call: pipelineNode.key, with: bytes, as: pipelineNode) {
@@ -31,7 +31,7 @@ extension StreamEngine {
     let columns: [Vector] = try bytes.withUnsafeBytes { bytes in
       var decoder: ByteDecoder = ByteDecoder(bytes, at: FilePlace(name))
       _ = try decoder.run(2)
-      return try JournalRows.columns(from: &decoder)
+      return try RoundRows.columns(from: &decoder)
     }
     _ = try append(columns, input: Int(bytes[0]), writesResults: bytes[1] != 0)
   }

@@ -3,7 +3,7 @@ import WeirStorage
 import WeirTables
 
 /// The rows of a round that no source has, as its journal stores them.
-enum JournalRows {
+enum RoundRows {
   /// Stands in place of the number of columns before a `SavedValue`, which can also hold columns of tuples.
   private static let savedMark: UInt32 = .max
 
