@@ -95,7 +95,10 @@ package struct ValuePairs {
   private static func replaceByAverageRanks(_ values: inout [Double], spare: inout [Double]) throws {
     guard values.count > RowValues.shortWidthMax else {
       spare.removeAll(keepingCapacity: true)
-      for value in values { spare.append(Double(values.reduce(-1) { $0 &+ ($1 < value ? 2 : $1 == value ? 1 : 0) }) / 2) }
+      for value in values {
+        let doubledRank: Int = values.reduce(-1) { $0 &+ ($1 < value ? 2 : $1 == value ? 1 : 0) }
+        spare.append(Double(doubledRank) / 2)
+      }
       return swap(&values, &spare)
     }
     var options = RankOptions()
