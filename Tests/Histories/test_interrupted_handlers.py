@@ -55,7 +55,7 @@ HANDLERS = {
       if (size(new)) add(t, [new[0]], [1])
     } while (size(new) > 1)""",
 }
-APPENDING = [name for name, text in HANDLERS.items() if not re.search("update|delete|upsert", text)]
+APPENDING = [name for name, text in HANDLERS.items() if not re.search("update|bump|delete|upsert", text)]
 FIRST = "table([0] as k, [0l] as v)"
 # The statement that creates or opens each target, and the expression that finds it.
 TARGETS = {
@@ -92,7 +92,7 @@ PIPELINES = {
 STEPS = {
     "failing row": """def checked(rows) { if (6 in rows.k) throw "six"; handle(rows) }
     out = ticks.sink(checked)""",
-    "idle sink": """def first(rows) { t = target(); add(t, rows.k, rows.v) }
+    "idle sink": """def first(rows) { t = target(); add(t, rows.k, rows.v + 100) }
     branches = ticks.map(rows -> rows).fork(2)
     out = branches[0].map(fresh).sink(first)
     out = branches[1].map(rows -> rows).sink(handle)""",
@@ -171,7 +171,7 @@ def test_each_with_a_built_in() -> None:
     start = f"""{TARGETS["stream"][0]}
     def handle(rows) {{
       t = objByName(`kept)
-      new = rows.k[!(rows.k in t.k)]
+      new = rows.k[!(rows.k in (exec k from t))]
       if (size(new)) each(tableInsert{{t}}, new, long(new))
     }}
     {PIPELINES["subscription"][0]}"""
@@ -182,8 +182,9 @@ def test_each_with_a_built_in() -> None:
     }
     feed()"""
     with Process() as weir:
-        weir.run(start)
+        assert weir.run(start)[0].error is None
         weir.kill_during(feed, 30, until=weir.directory / "paused")
+        assert (weir.directory / "paused").exists(), weir.notices()
         weir.restart()
         assert weir.run(start, "flushStreaming(); exec k from kept")[-1].data == list(range(5001))
 
