@@ -60,13 +60,19 @@ struct WriteFinder: TreeWalker {
     guard !NestingLimit.isNearStackEnd else { return }
     guard let call = WrittenCall(expression) else {
       if case .name = expression.kind, try isWriter(expression) { mentions.append(expression.span) }
-      return try mapChildren(of: &expression)
+      let hadUnknownCalls: Bool = hasUnknownCalls
+      try mapChildren(of: &expression)
+      // `count(*)` is the aggregate, also where the function or a variable has that name.
+      if case .select = expression.kind { hasUnknownCalls = hadUnknownCalls }
+      return
     }
     var parts: [Expression] = [call.callee] + call.arguments.compactMap(\.value)
     let name: String = Self.name(of: call.callee) ?? ""
     // These two give each of their calls a place.
     if name == "each" || name == "loop", parts.count > 1 { parts.removeFirst() }
-    if let callee = Self.name(of: parts.first), callee == code.definition.name?.text || isVariable(callee, expression) {
+    if let callee = Self.name(of: parts.first), code.functions[callee] == nil,
+      callee == code.definition.name?.text || isVariable(callee, expression)
+    {
       hasUnknownCalls = true
     }
     let fillsContainer: Bool =
