@@ -22,7 +22,7 @@ enum PairAxis {
     return (x, y)
   }
 
-  /// The same where both have numbers.
+  /// The result of `lists`, if both array vectors have numbers.
   static func numberLists(_ call: borrowing Call) -> (x: ArrayVector, y: ArrayVector)? {
     lists(call).flatMap { Numbers.canRead($0.x.values) && Numbers.canRead($0.y.values) ? $0 : nil }
   }

@@ -53,7 +53,7 @@ package final class Table: HeapObject, Sendable {
   private nonisolated(unsafe) var gaps: [Int] = []
   /// Nil unless a transaction has the lock. Read and written behind the gate.
   private nonisolated(unsafe) var committed: CommittedVersion?
-  /// Of the transaction that has the lock, the outermost first. Read and written behind the gate.
+  /// The savepoints of the transaction that has the lock, the outermost first. The gate guards them.
   private nonisolated(unsafe) var savepoints: [Savepoint] = []
   private let gate = ReaderGate()
   private let sharing = Atomic(false)

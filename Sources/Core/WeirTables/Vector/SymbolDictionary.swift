@@ -71,7 +71,7 @@ package final class SymbolDictionary: @unchecked Sendable {
     return find(text, hash: hash) ?? add(text, hash: hash)
   }
 
-  /// The same for the bytes of a string. Only a string that is missing becomes an object.
+  /// Returns the code for the bytes of a string. Only a string that is missing becomes an object.
   func code(adding bytes: TextBytes) -> Int32 {
     guard !bytes.isEmpty else { return 0 }
     let known: Int32? = index.find(hash: KeyHash.hash(bytes)) { code in
