@@ -13,6 +13,7 @@ ADD = "n = sum(rows.v); update t set v = v + n where k = 0; pause()"
 HELPERS = """def bump(mutable t, x) { update t set v = v + 1 where k = x; pause() }
 def addAll(mutable t, keys) { add(t, [keys[0]], [1]); if (size(keys) > 1) addAll(t, keys[1:]) }
 def addMissing(rows) { t = target(); for (x in rows.k) if (not x in known(t)) add(t, [x], [1]) }
+def addTotals(mutable t, n) { add(t, [0], [1 + exec sum(v) from t]); if (n > 1) addTotals(t, n - 1) }
 def missing(rows): rows.k[!(rows.k in known(target()))]
 def fresh(rows) { keys = known(target()); return select * from rows where not k in keys }
 shape = table(1:0, `k`v, [INT, LONG])
@@ -54,8 +55,38 @@ HANDLERS = {
       new = rows.k[!(rows.k in known(t))]
       if (size(new)) add(t, [new[0]], [1])
     } while (size(new) > 1)""",
+    "first missing id, then the rest": """new = missing(rows)
+    if (size(new)) add(t, new[0:1], [1])
+    if (size(new) > 1) add(t, new[1:], new[1:])""",
+    "missing ids to two tables": "new = fresh(rows); add(t, new.k, new.v); add(second(), new.k, new.v)",
+    "ids kept in a variable": """keys = known(t)
+    for (u in [t, second()]) { new = select * from rows where not k in keys; add(u, new.k, new.v) }""",
+    "join with the target": """new = select k, v from rows where not exists (select * from t as u where u.k = rows.k)
+    add(t, new.k, new.v); add(second(), new.k, new.v)""",
+    "update or append, and more": """for (x in rows.k) {
+      if (x in known(t)) { update t set v = v + 1 where k = x; pause() } else { add(t, [x], [1]); add(t, [-1], [x]) }
+    }""",
+    "totals in a do loop": "i = 0; do { add(t, [0], [1 + exec sum(v) from t]); i += 1 } while (i < 3)",
+    "totals in a recursion": "addTotals(t, 3)",
+    "totals through a variable": "f = add; f(t, [0], [size(t)]); f(t, [1], [t.rows()]); f(second(), [1], [size(t)])",
+    "counts in peach": "peach(def (x) { add(target(), [x], [exec count(*) from target() where k = x]) }, rows.k)",
+    "matched update": """for (x in rows.k % 2 + 6 * (rows.k > 5)) {
+      update t set v = v + 1 where k <= x; n = matchedRowCount(); pause()
+      update t set v = v + 1 where k = x; pause()
+      if (matchedRowCount() == 0) add(t, [x], [n])
+    }""",
+    "matched delete": """add(t, rows.k, rows.v); delete from t where k < rows.k[1]; pause()
+    add(second(), [0], [matchedRowCount()])""",
+    "counted upsert": """n = t.tableUpsert(table([0] <- rows.k as k, [0l] <- rows.v as v), keyColNames=`k); pause()
+    add(second(), [0, 1], [n[0], n[1]])""",
 }
-APPENDING = [name for name, text in HANDLERS.items() if not re.search("update|bump|delete|upsert", text)]
+# Only stream tables have columns and rows by index.
+INDEXING = """n = size(t); a = t.v.sum(); b = t["v"][n - 1]; c = t[n - 1, 1]; d = last(tail(t, 1).v)
+add(t, rows.k, rows.v); add(second(), 0..4, [n, a, b, c, d])"""
+APPENDING = [name for name, text in HANDLERS.items() if not re.search("update|bump|delete|upsert", text.lower())]
+DRAWN = list(HANDLERS)
+HANDLERS["indices"] = INDEXING
+HANDLERS["new keys"] = """for (x in rows.k % 3 + 1) { n = tableInsert(t, x, 1); pause(); add(second(), [x], [n]) }"""
 FIRST = "table([0] as k, [0l] as v)"
 # The statement that creates or opens each target, and the expression that finds it.
 TARGETS = {
@@ -77,6 +108,12 @@ TARGETS = {
         "objByName(`kept)",
     ),
 }
+SPECIAL_TARGETS = {
+    "queued": (TARGETS["stream"][0].replace(", asynWrite=false", ""), "objByName(`kept)"),
+    "keyed": (TARGETS["stream"][0].replace("streamTable(", "keyedStreamTable(`k, "), "objByName(`kept)"),
+}
+SECOND = """enableTableShareAndPersistence(streamTable(1:0, `k`v, [INT, LONG]), `copies)
+def second(): objByName(`copies)"""
 PIPELINES = {
     "subscription": (
         """enableTableShareAndPersistence(streamTable(1:0, `k`v, [INT, LONG]), `ticks)
@@ -104,9 +141,9 @@ WIRINGS = PIPELINES | {name: (GRAPH % steps, PIPELINES["graph"][1]) for name, st
 def play(handler: str, target: str, pipeline: str, kill_at: int | None, edit: str = "") -> tuple[list, int]:
     """Feeds two batches, and kills the process at a pause of the second one, or after it.
 
-    Returns the rows of the target, and the number of pauses of the second batch in the last run.
+    Returns the rows of both targets, and the number of pauses of the second batch in the last run.
     """
-    (creation, table), (wiring, append) = TARGETS[target], WIRINGS[pipeline]
+    (creation, table), (wiring, append) = (TARGETS | SPECIAL_TARGETS)[target], WIRINGS[pipeline]
     start = f"""{creation}
     counter = syncDict(["count"], [-1000], `pauses)
     def pause() {{
@@ -117,6 +154,7 @@ def play(handler: str, target: str, pipeline: str, kill_at: int | None, edit: st
     def known(t): exec k from t
     def add(mutable t, keys, values) {{ t.append!(table(int(keys) as k, long(values) as v)); pause() }}
     def target(): {table}
+    {SECOND}
     {HELPERS}
     def handle(rows) {{
       t = target()
@@ -134,14 +172,14 @@ def play(handler: str, target: str, pipeline: str, kill_at: int | None, edit: st
             weir.kill_during(feed.format("5 6 7") + '; mkdir("paused")', 30, until=weir.directory / "paused")
             weir.restart()
             answers += weir.run(start.replace("KILL_AT", "-1").replace("EDIT", ""), "flushStreaming()")
-        answers += weir.run(f"select * from {table} order by k, v", 'pauses["count"]')
+        answers += weir.run(f"select * from {table} order by k, v", "select * from copies", 'pauses["count"]')
         assert [answer.error for answer in answers if answer.error] == []
         assert pipeline == "failing row" or "failed" not in weir.notices()
-        return answers[-2].data, answers[-1].data
+        return answers[-3].data + answers[-2].data, answers[-1].data
 
 
 @pytest.mark.parametrize("seed", seeds(1))
-@pytest.mark.parametrize("handler", HANDLERS)
+@pytest.mark.parametrize("handler", DRAWN)
 def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     chance = random.Random(f"{handler} {seed}")
     target = chance.choice(list(TARGETS) if handler in APPENDING else ["dfs"] + ["mvcc"] * ("upsert" not in handler))
@@ -150,6 +188,60 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     assert expected != [(0, 0)]
     for kill_at in range(1, pause_count + 2):
         assert play(handler, target, pipeline, kill_at)[0] == expected, (target, pipeline, kill_at)
+
+
+@pytest.mark.parametrize(
+    ("handler", "target"),
+    [("indices", "stream"), ("indices", "queued"), ("new keys", "keyed")]
+    + [("matched delete", "mvcc"), ("matched delete", "dfs"), ("ids kept in a variable", "queued")],
+)
+def test_the_reads_of_each_kind_of_table(handler: str, target: str) -> None:
+    expected, pause_count = play(handler, target, "graph", None)
+    for kill_at in range(1, pause_count + 2):
+        assert play(handler, target, "graph", kill_at)[0] == expected, kill_at
+
+
+@pytest.mark.parametrize(
+    "read",
+    [
+        "exec count(*) from p.t",
+        "size(p.t)",
+        'exec count(*) from seriesTable("p.t")',
+        "size(select * from lj(p.t, rows, `v))",
+    ],
+)
+def test_a_read_of_a_time_series_table(read: str) -> None:
+    start = f"""create database if not exists p; create table if not exists p.t (ts timestamp, v bigint);
+    if (size(p.t) == 0) {{ insert into p.t values ("2100-01-01 00:00:00", 0); }}
+    {SECOND}
+    def handle(rows) {{
+      n = {read}
+      seriesTable("p.t").append!(table(2100.02.01T00:00:00.000 + rows.k as ts, rows.v as v))
+      if (not exists("paused")) {{ mkdir("paused"); sleep(60000) }}
+      tableInsert(second(), 0, n)
+    }}
+    {PIPELINES["subscription"][0]}"""
+    with Process() as weir:
+        assert weir.run(start)[0].error is None
+        feed = "objByName(`ticks).append!(table(5 6 as k, 5l 6l as v)); flushStreaming()"
+        weir.kill_during(feed, 30, until=weir.directory / "paused")
+        weir.restart()
+        answers = weir.run(start, "flushStreaming(); exec v from copies", "exec v from p.t")
+        assert [answer.data for answer in answers[1:]] == [[1], [0, 5, 6]]
+
+
+def test_a_table_of_reference_data_stays_out_of_the_journal() -> None:
+    start = f"""{TARGETS["stream"][0]}
+    names = database("dfs://r", VALUE, 0..1).createTable(table(1:0, [`name], [STRING]), `t)
+    names.append!(table(["a secret name"] as name))
+    def handle(rows) {{ tableInsert(objByName(`kept), 1, size(exec name from loadTable("dfs://r", `t))) }}
+    {PIPELINES["graph"][0]}"""
+    with Process() as weir:
+        feed = PIPELINES["graph"][1].format("table([1] as k, [1l] as v)")
+        assert weir.run(start, feed, "flushStreaming(); exec v from kept")[-1].data == [0, 1]
+        weir.stop(kill=True)
+        journals = [path.read_bytes() for path in weir.directory.glob("home/**/*.rounds/*")]
+        assert journals and not any(b"a secret name" in text for text in journals)
 
 
 @pytest.mark.parametrize("steps", STEPS)

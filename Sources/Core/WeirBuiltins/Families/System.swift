@@ -47,7 +47,7 @@ extension StandardCatalog {
       }
       return .string(DiagnosticRenderer.render(error, in: call.session.sources))
     },
-    Builtin("matchedRowCount()") { call in .int(call.session.matchedRowCount) },
+    Builtin("matchedRowCount()") { call in .int(call.session.recordedMatchCount) },
     Builtin("version()") { call in
       .string(call.session.policy?.isRestricting == false ? WeirVersion.textForClients : WeirVersion.text)
     },

@@ -10,8 +10,12 @@ extension StandardCatalog {
         .table(try makeTable(call, from: 0))
       }.onRows(.copying),
       Builtin("tableInsert(mutable table, args...)") { call in
-        if call.count == 2, let added = try Mutation.appendAccepted(call.arguments) { return .int(added) }
-        guard let name = call[0].stringValue else { return .int(try insert(call, into: call[0])) }
+        guard let name = call[0].stringValue else {
+          return .int(
+            try call.countingNewRows { call in
+              try (call.count == 2 ? Mutation.appendAccepted(call.arguments) : nil) ?? insert(call, into: call[0])
+            })
+        }
         guard let named = call.session.globals.value(name) ?? call.session.shared.value(name), named.rowTarget != nil
         else {
           throw KernelError(.name, "tableInsert: there is no table `\(name)`")

@@ -1,4 +1,5 @@
 import WeirRuntime
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -394,6 +395,7 @@ final class TimeSeriesQueryNode: Node, SpillingNode {
   /// - Parameter naming: gives the names of the columns for those of the query.
   func unreadRows(_ frame: Frame, naming: ([String]) throws -> [String]) throws -> (any UnreadRows)? {
     guard !readsOrdinaryTables else { return nil }
+    frame.read?.note(series)
     do {
       return try frame.session.followingRules(at: span) {
         try series.unreadRows(of: query, try variables.values(frame), in: frame.session, naming: naming)
@@ -421,9 +423,18 @@ final class TimeSeriesQueryNode: Node, SpillingNode {
     try frame.session.followingRules(at: span) {
       try frame.inStatement {
         try frame.running(at: span) {
-          try series.select(query, try variables.values(frame), maySpill: maySpill, in: frame.session)
+          let values: CapturedVariables = try variables.values(frame)
+          func run() throws -> Cell { try series.select(query, values, maySpill: maySpill, in: frame.session) }
+          guard frame.recordsReads else { return try run() }
+          return try frame.recordingQuery(of: series, { [self] in key(values) }, run)
         }
       }
+    }
+  }
+
+  private func key(_ values: CapturedVariables) -> UInt64 {
+    values.reduce(WriteMark.key(TreePrinter().text(query))) {
+      $0 &+ RecordedRead.digest($1.value.cell) &* (WriteMark.key($1.key) | 1)
     }
   }
 }
@@ -473,6 +484,7 @@ final class TimeSeriesTableNode: Node {
   }
 
   func unreadRows(_ frame: Frame) throws -> (any UnreadRows)? {
+    frame.read?.note(series)
     if let query = queryOfInstants(frame) { return try frame.inStatement { try query.unreadRows(frame) { $0 } } }
     do { return try frame.inStatement { try series.unreadRows(of: name, in: frame.session) } } catch {
       throw placed(error)
@@ -482,8 +494,10 @@ final class TimeSeriesTableNode: Node {
   override func eval(_ frame: Frame) throws -> Cell {
     if mayStayUnread, let rows = try unreadRows(frame) { return Cell(object: rows, kind: .resource) }
     if let query = queryOfInstants(frame) { return try query.eval(frame) }
-    do { return .table(try frame.inStatement { try series.table(name, in: frame.session) }) } catch {
-      throw placed(error)
-    }
+    do {
+      return try frame.recordingQuery(of: series, { [name] in WriteMark.key(name.parts.map(\.text).joined()) }) {
+        .table(try frame.inStatement { try series.table(name, in: frame.session) })
+      }
+    } catch { throw placed(error) }
   }
 }

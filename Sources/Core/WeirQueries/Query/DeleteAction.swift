@@ -42,19 +42,21 @@ final class DeleteAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     try frame.session.changingRows {
-      try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+      try frame.session.countingMatches {
+        try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+      }
     }
+    return .normal
   }
 
-  private func change(_ frame: Frame) throws -> Completion {
+  private func change(_ frame: Frame) throws {
     let value = isCompound ? try frame.table(table) : try table.eval(frame)
     do {
       try ColumnArguments.requireRead(of: value, for: .delete(statement), scope, frame.session)
       try source?.requireFirst(value, of: "delete", frame)
       try source?.requireEqualOrLeftJoin()
       if let segmented = value.segmentedTable {
-        try plans.subqueryResults.inRun { try delete(from: segmented, frame) }
-        return .normal
+        return try plans.subqueryResults.inRun { try delete(from: segmented, frame) }
       }
       guard let table = value.table else {
         throw ScriptError(
@@ -72,7 +74,6 @@ final class DeleteAction: Action {
           return try plans.subqueryResults.inRun { try chosenRows(of: rows, isPartitioned: false, frame) }
         }
     } catch { throw placed(error) }
-    return .normal
   }
 
   private func delete(from table: any SegmentedTable, _ frame: Frame) throws {
@@ -103,6 +104,7 @@ final class DeleteAction: Action {
         return .delete(gone)
       }
       try change.run(isJoined: source != nil) { rows, _ in ([], try chosenRows(of: rows, isPartitioned: true, frame)) }
+      ChangeCounts.report(count)
     }
     frame.session.matchedRowCount = count
   }

@@ -1,5 +1,6 @@
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -40,6 +41,7 @@ package final class QueryNode: Node {
   private var mayTakeScalars: Bool
   private var singleRow: SingleRowQuery?
   private var hasSeenSingleRow = false
+  private lazy var textKey: UInt64 = WriteMark.key(TreePrinter().text(statement))
 
   /// - Parameters:
   ///   - words: all words of the statement.
@@ -126,6 +128,11 @@ package final class QueryNode: Node {
   }
 
   package override func eval(_ frame: Frame) throws -> Cell {
+    guard frame.recordsReads else { return try answer(frame) }
+    return try frame.recordingQuery({ [self] in textKey &+ plans.digestOfVariables(frame) }) { try answer(frame) }
+  }
+
+  private func answer(_ frame: Frame) throws -> Cell {
     var needsVersion = false
     if keyedTable.count == 1, looksUpKeys || singleRow != nil,
       let table = try frame.table(forLookup: keyedTable, needsVersion: &needsVersion)

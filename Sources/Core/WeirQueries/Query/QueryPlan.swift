@@ -1,4 +1,5 @@
 import WeirRuntime
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -242,6 +243,14 @@ package final class QueryPlans {
     self.scope = scope
     self.names = names
     self.outer = outer
+  }
+
+  /// A hash of the local variables that the statement names, for a `RecordedRead`.
+  func digestOfVariables(_ frame: Frame) -> UInt64 {
+    names.reduce(0) { sum, name in
+      guard let slot = scope.slot(of: name) else { return sum }
+      return sum &+ RecordedRead.digest(frame.locals[slot]) &* (WriteMark.key(name) | 1)
+    }
   }
 
   /// Finds the `DayMatches` of this run. It comes before `plan`.

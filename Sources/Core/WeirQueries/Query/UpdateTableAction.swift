@@ -47,19 +47,21 @@ final class UpdateTableAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     try frame.session.changingRows {
-      try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+      try frame.session.countingMatches {
+        try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+      }
     }
+    return .normal
   }
 
-  private func change(_ frame: Frame) throws -> Completion {
+  private func change(_ frame: Frame) throws {
     let value = isCompound ? try frame.table(table) : try table.eval(frame)
     do {
       try ColumnArguments.requireRead(of: value, for: .update(statement), scope, frame.session)
       let names = try statement.settings.map { try UpdateTableAction.columnName($0.column) }
       try source?.requireFirst(value, of: "update", frame)
       if let segmented = value.segmentedTable {
-        try plans.subqueryResults.inRun { try update(segmented, names, frame) }
-        return .normal
+        return try plans.subqueryResults.inRun { try update(segmented, names, frame) }
       }
       guard let table = value.table else {
         throw ScriptError(.type, "`update` changes a table, got \(ValueDescription.short(value))", at: self.table.span)
@@ -67,7 +69,6 @@ final class UpdateTableAction: Action {
       // The check of a null bound asks a subquery again.
       try isCompound ? plans.subqueryResults.inRun { try update(table, names, frame) } : update(table, names, frame)
     } catch { throw placed(error) }
-    return .normal
   }
 
   /// What the change of some columns is to a table, and whether all are there and hold no lists. Lets go of the
@@ -162,6 +163,7 @@ final class UpdateTableAction: Action {
       return (values, positions)
     }
     frame.session.matchedRowCount = source == nil ? change.matchCount : count
+    ChangeCounts.report(frame.session.matchedRowCount)
     guard change.matchCount == 0 else { return }
     // A value of a wrong type is an error also when no row gets it.
     let values = try unmatched ?? computed(SourceRows(shape, name: qualifier), shape, .ofRows, frame).0
@@ -208,6 +210,7 @@ final class UpdateTableAction: Action {
     try check(positions)
     try checkLosses(columns, positions, snapshot, frame)
     frame.session.matchedRowCount = positions?.count ?? snapshot.rowCount
+    if frame.recordsReads { ChangeCounts.report(frame.session.matchedRowCount) }
     let changed = positions ?? (snapshot.rowCount <= 1 ? Array(0..<snapshot.rowCount) : nil)
     if isPatched, let changed, changed.count <= max(1, snapshot.rowCount / UpdateTableAction.patchShare),
       let patch = try patch(columns, changed, snapshot)

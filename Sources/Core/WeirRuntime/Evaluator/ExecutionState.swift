@@ -33,6 +33,8 @@ package struct ExecutionState {
   var placesCalls: Bool = false { didSet { watchesCalls = needsEachCall || placesCalls } }
   /// Any of the three, so that an ordinary call tests one flag.
   private(set) var watchesCalls = false
+  /// Whether the session may be in a round of a pipeline with a journal. See `RecordedRead`.
+  package internal(set) var recordsReads: Bool = false
   /// The stack of the task that runs the session; nil without the profiler.
   var samples: UnsafeMutablePointer<SampleStack>?
   /// Whether `<` and its kin give null for a null operand: `nullAsMinValueForComparison=false`.

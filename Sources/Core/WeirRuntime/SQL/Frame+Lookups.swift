@@ -11,6 +11,9 @@ extension Frame {
     let value: Cell = isNested ? try table(source[0].takeUnretainedValue()) : try source[0].eval(self)
     if isNested || TableTransaction.isRunning { needsVersion = needsSnapshot(of: value) }
     if value.unretainedTable?._withUnsafeGuaranteedRef({ $0.showsRowsOnDisk }) == true { needsVersion = true }
+    if recordsReads, let table = value.table, read?.earlierRows(of: table, present: table.unnotedSnapshot) != nil {
+      needsVersion = true
+    }
     return value
   }
 

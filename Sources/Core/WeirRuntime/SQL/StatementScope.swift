@@ -101,6 +101,7 @@ extension Frame {
 
   /// The statement's version of `Cell.readableRows`.
   package func readableRows(of value: borrowing Cell) throws -> TableSnapshot? {
+    read?.note(value, in: session)
     guard value.heapKind == .resource, let statement else { return try value.readableRows() }
     let object = value.object
     if let known = statement.readRows[ObjectIdentifier(object)] { return known.rows }
@@ -112,7 +113,8 @@ extension Frame {
   /// The statement's version of a table in memory. The caller tells a transaction which of its rows it reads.
   package func unnotedSnapshot(of table: Table) throws -> TableSnapshot {
     try table.requireReadable()
-    return statement?.versions.snapshot(of: table) ?? table.unnotedSnapshot
+    let present: TableSnapshot = statement?.versions.snapshot(of: table) ?? table.unnotedSnapshot
+    return read?.earlierRows(of: table, present: present) ?? present
   }
 
   /// The statement's version of a table in memory, all of whose rows count as read.
@@ -137,6 +139,7 @@ extension Frame {
   /// The statement's version of a table that is read in parts; nil for another value.
   package func partitions(of value: borrowing Cell) throws -> (any PartitionView)? {
     if let table = value.table { return try retainedRows(of: table) }
+    read?.note(value, in: session)
     return try value.segmentedTable.map { try statement?.versions.partitions(of: $0) ?? $0.partitions() }
   }
 

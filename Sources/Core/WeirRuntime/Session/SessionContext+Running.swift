@@ -47,7 +47,11 @@ extension SessionContext {
   package func asTask<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     let lender: Cancellation? = cancellation.isBorrowed ? Cancellation.ofTask : nil
     let place: ScriptPlace? = leavePlace()
-    defer { if let place { ScriptPlace.current.value = place } }
+    let recordedReads: Bool = exchange(&state.pointee.recordsReads, with: WriteRound.ofTask?.journal != nil)
+    defer {
+      if let place { ScriptPlace.current.value = place }
+      state.pointee.recordsReads = recordedReads
+    }
     return try host.threads.asTask {
       try rowOrigin.actingByDefault {
         try SessionContext.ofTask.withValue(self) {

@@ -146,6 +146,8 @@ package final class SessionContext: TableReader {
   package var queryAttempt: AnyObject?
   /// The innermost running statement that opens several tables.
   package internal(set) var statement: StatementScope?
+  /// The innermost running read that a pipeline records.
+  var read: RecordedRead?
   /// The URL of the innermost `holdingFile`, with the rules under which it was opened.
   var heldFile: (name: String, isRemote: Bool, file: DataFile)?
   /// Whether `loadText` reads for a query or for the console, where invalid bytes are an error.

@@ -16,10 +16,15 @@ extension DatabaseTable {
     var counts = (inserted: 0, updated: 0)
     let names: [String] = (keyColumns.isEmpty ? definition.sortColumns : keyColumns).map { $0.lowercased() }
     let keys: [Vector] = zip(definition.columns, columns).filter { names.contains($0.0.name.lowercased()) }.map(\.1)
-    try writing(adding: keys) {
-      counts = try upsertWhileWriting(columns, keyColumns, ignoresNull, sortColumns, function)
+    let stored: SIMD2<Int>? = try ChangeCounts.ofSkipped {
+      try writing(adding: keys) {
+        counts = try upsertWhileWriting(columns, keyColumns, ignoresNull, sortColumns, function)
+      }
     }
-    return counts
+    if let stored { counts = (stored.x, stored.y) }
+    guard function != "upsert!" else { return counts }
+    let noted: [Int64] = WriteRound.noting(.rowCount) { [Int64(counts.inserted), Int64(counts.updated)] }
+    return noted.count == 2 ? (Int(noted[0]), Int(noted[1])) : counts
   }
 
   private func upsertWhileWriting(
@@ -56,6 +61,7 @@ extension DatabaseTable {
         inserted += merge.inserted
         updated += merge.updated
       }
+      ChangeCounts.report(inserted, updated)
     }
     return (inserted, updated)
   }

@@ -23,7 +23,9 @@ final class MarkedWrite: Sendable {
     guard !round.repeats(mark, in: positions) else {
       throw KernelError(.runtime, "another node has written these rows", cause: Self.overtaken)
     }
-    positions.add(mark)
+    var counted: WriteMark = mark
+    counted.counts = ChangeCounts.ofTask
+    positions.add(counted)
   }
 }
 

@@ -10,6 +10,8 @@ package struct WritePosition: Sendable, Equatable {
   fileprivate var places: [UInt32: [UInt32]] = [:]
   fileprivate var editCounts: SIMD2<UInt32> = .zero
   fileprivate var checksums: Set<UInt32> = []
+  /// The `ChangeCounts` of the last change.
+  fileprivate(set) var counts: SIMD2<Int> = .zero
 
   /// Whether the table has this change.
   package func covers(_ mark: WriteMark) -> Bool {
@@ -29,6 +31,7 @@ package struct WritePosition: Sendable, Equatable {
 
   /// Adds the changes of another position in the same round.
   fileprivate mutating func formUnion(_ other: WritePosition) {
+    if other.ordinal >= ordinal, all(other.editCounts .>= editCounts) { counts = other.counts }
     ordinal = max(ordinal, other.ordinal)
     guard ordinal != .max else { return self = WritePosition(writer: writer, round: round, ordinal: .max) }
     places.merge(other.places) { $0.lexicographicallyPrecedes($1) ? $1 : $0 }
@@ -59,6 +62,8 @@ package struct WritePositions: Sendable, Equatable {
   private static let writersMax: Int = 4096
   /// Set in the stored number of checksums if the places and the edit counts follow them.
   private static let placeFlag: UInt32 = 1 << 31
+  /// Set in that number if the counts of the last change come last.
+  private static let countFlag: UInt32 = 1 << 30
 
   /// The latest writer comes last.
   private var all: [WritePosition] = []
@@ -76,6 +81,7 @@ package struct WritePositions: Sendable, Equatable {
     if mark.ordinal != .max {
       if let call = mark.place.first { position.places = [call: mark.place] }
       position.editCounts = mark.editCounts
+      position.counts = mark.counts
       if case .rows(let checksum) = mark.identity { position.checksums = [checksum] }
     }
     add(position)
@@ -105,9 +111,11 @@ package struct WritePositions: Sendable, Equatable {
       encoder.add(Int64(position.round))
       encoder.add(Int64(position.ordinal))
       let hasPlace: Bool = !position.places.isEmpty || position.editCounts != .zero
-      encoder.add(UInt32(position.checksums.count) | (hasPlace ? Self.placeFlag : 0))
+      let flags: UInt32 = (hasPlace ? Self.placeFlag : 0) | (position.counts != .zero ? Self.countFlag : 0)
+      encoder.add(UInt32(position.checksums.count) | flags)
       for checksum in position.checksums.sorted() { encoder.add(checksum) }
       if hasPlace { encoder.add(position.places.keys.sorted().compactMap { position.places[$0] }, position.editCounts) }
+      if position.counts != .zero { for count in [position.counts.x, position.counts.y] { encoder.add(Int64(count)) } }
     }
   }
 
@@ -127,10 +135,11 @@ package struct WritePositions: Sendable, Equatable {
       let round: Int = try decoder.count()
       var position: WritePosition = WritePosition(writer: writer, round: round, ordinal: try decoder.count())
       let count: UInt32 = try decoder.number()
-      for _ in 0..<count & ~Self.placeFlag { position.checksums.insert(try decoder.number()) }
+      for _ in 0..<count % Self.countFlag { position.checksums.insert(try decoder.number()) }
       for place in count & Self.placeFlag == 0 ? [] : try decoder.places(&position.editCounts) {
         if let call = place.first { position.places[call] = place }
       }
+      if count & Self.countFlag != 0 { position.counts = SIMD2(try decoder.count(), try decoder.count()) }
       all.append(position)
     }
   }

@@ -24,6 +24,14 @@ package protocol RoundJournal: AnyObject, Sendable {
   func noteTarget(_ target: StoredTarget)
   /// Reports a table that has a round which the journal has never known.
   func check(_ position: WritePosition)
+  /// Whether the pipeline writes to one of the tables, or may yet do so.
+  func recordsReads(of tables: [ObjectIdentifier]) -> Bool
+  /// Adds the answer of a read as a note, at the latest when the pipeline writes to one of the tables.
+  func add(read: [UInt8], of tables: [ObjectIdentifier], as key: UInt64, to round: Int) throws
+  /// Makes the answers of the earlier reads of a table durable before its first change.
+  func willChange(_ table: AnyObject) throws
+  /// Whether this run has added rows to the stream table with that sink.
+  func hasWritten(toStream sink: AnyObject) -> Bool
 }
 
 /// One unit of a pipeline's work, which a replay can repeat: it marks the changes of stored tables, and notes the
@@ -136,7 +144,10 @@ package final class WriteRound: @unchecked Sendable {
     for table: AnyObject, adding rows: @autoclosure () -> [Vector]?, deletes: Bool = false,
     _ durability: Durability = .atCommit
   ) throws -> WriteMark {
-    if durability == .atCommit { try awaitJournal() }
+    if durability == .atCommit {
+      try journal?.willChange(table)
+      try awaitJournal()
+    }
     if let given { return given.mark }
     hasChanges.store(true, ordering: .relaxed)
     // Such a table has all changes of a finished round, so their order identifies them.
@@ -181,7 +192,9 @@ package final class WriteRound: @unchecked Sendable {
     if journal?.isFenced == true { return true }
     guard let position = positions[mark.writer] else { return isMuted }
     journal?.check(position)
-    return history != .none && position.covers(mark)
+    guard history != .none, position.covers(mark) else { return false }
+    if given == nil { ChangeCounts.noteSkipped(position.counts) }
+    return true
   }
 
   package static func checksum(of columns: [Vector]) -> UInt32 {
@@ -205,18 +218,36 @@ package final class WriteRound: @unchecked Sendable {
   /// The subjects of notes. Their numbers are stored.
   package enum Topic: UInt64 {
     case now = 1
-    case engineTime, inputOrder, timer, purge, failure, merge
+    case engineTime, inputOrder, timer, purge, failure, merge, rowCount
   }
 
   /// Returns the key of the next note that the running step makes on a topic; nil if it is not recorded.
   package func nextKey(_ topic: Topic) -> UInt64? {
     guard given == nil, let journal else { return nil }
     let base: UInt64 = journal.stepKey &+ topic.rawValue << 56
-    let count: Int = state.withLock { own in
+    let count: Int = countNote(base)
+    return count <= Self.notesMax || topic == .rowCount ? base &+ UInt64(count) : nil
+  }
+
+  /// Returns the key of the next read of the running step with this hash. The keys that follow it are unused.
+  package func nextKey(ofRead hash: UInt64) -> UInt64? {
+    guard given == nil, let journal else { return nil }
+    let base: UInt64 = journal.stepKey &+ hash &* 0x9E37_79B9_7F4A_7C15
+    return base &+ UInt64(countNote(base)) &* 0xD6E8_FEB8_6659_FD93
+  }
+
+  private func countNote(_ base: UInt64) -> Int {
+    state.withLock { own in
       own.noteCounts[base, default: 0] += 1
       return own.noteCounts[base] ?? 0
     }
-    return count <= Self.notesMax ? base &+ UInt64(count) : nil
+  }
+
+  /// Returns the offset at which a stream table has ended for a read of the earlier run, or notes the present one.
+  package func end(ofStream sink: AnyObject?, at present: Int, as key: UInt64) -> Int {
+    // After a write of this run, the table has no later rows of the earlier run, and its offsets may be others.
+    let isAhead: Bool = notes[key] != nil && sink.map { journal?.hasWritten(toStream: $0) } != true
+    return Int(numbers(key, isKnown: isAhead) { [Int64(present)] }.first ?? 0)
   }
 
   package func note(_ key: UInt64) -> [UInt8]? { notes[key] }
@@ -225,17 +256,21 @@ package final class WriteRound: @unchecked Sendable {
 
   /// Returns the numbers that the earlier run has noted at this point of the task's round, or computes and notes them.
   @inline(never)
-  package static func noting(_ topic: Topic, _ compute: () -> [Int64]) -> [Int64] {
-    guard let round = current.value, let key = round.nextKey(topic) else { return compute() }
-    if let bytes = round.notes[key] {
+  package static func noting(_ topic: Topic, _ compute: () throws -> [Int64]) rethrows -> [Int64] {
+    guard let round = current.value, let key = round.nextKey(topic) else { return try compute() }
+    return try round.numbers(key, isKnown: true, compute)
+  }
+
+  private func numbers(_ key: UInt64, isKnown: Bool, _ compute: () throws -> [Int64]) rethrows -> [Int64] {
+    if isKnown, let bytes = notes[key] {
       return bytes.withUnsafeBytes { bytes in
         (0..<bytes.count / 8).map { Int64(littleEndian: bytes.loadUnaligned(fromByteOffset: 8 * $0, as: Int64.self)) }
       }
     }
-    let numbers: [Int64] = compute()
+    let numbers: [Int64] = try compute()
     var encoder: ByteEncoder = ByteEncoder()
     for number in numbers { encoder.add(number) }
-    round.add(note: encoder.bytes, as: key)
+    add(note: encoder.bytes, as: key)
     return numbers
   }
 

@@ -49,7 +49,8 @@ package final class TableStore: ChangeSink, EditLog, PositionedTable, @unchecked
 
   package func admit(_ step: inout TableStep) throws -> Bool {
     guard let round = WriteRound.ofTask, let files else { return true }
-    let mark: WriteMark = try round.mark(for: self, adding: step.addedRows, deletes: step.operation.isDelete)
+    var mark: WriteMark = try round.mark(for: self, adding: step.addedRows, deletes: step.operation.isDelete)
+    mark.counts = step.operation.isDelete ? SIMD2(step.old.rowCount - step.next.rowCount, 0) : ChangeCounts.ofTask
     step.mark = mark
     return !round.repeats(mark, in: files.positions.withLock { $0 })
   }

@@ -66,6 +66,17 @@ extension TableSnapshot {
     return later
   }
 
+  /// The rows of a stream table before an offset.
+  /// - Precondition: the offset is not beyond its end.
+  package func ending(at offset: Int) -> TableSnapshot {
+    var earlier = self
+    earlier.rowCount = max(0, offset - firstOffset)
+    earlier.columns = columns.map { $0.slice(0, earlier.rowCount) }
+    earlier.firstOffset = offset - earlier.rowCount
+    earlier.index = nil
+    return earlier
+  }
+
   /// Drops the oldest rows. The others keep their offsets.
   mutating func keepLast(_ rowsMax: Int) {
     let count = rowCount - rowsMax

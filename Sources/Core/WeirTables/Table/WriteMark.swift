@@ -23,6 +23,8 @@ package struct WriteMark: Sendable {
   package var isPlaced: Bool = false
   /// The numbers of the round's updates and deletes of the table so far, also of those that have found no rows.
   package var editCounts: SIMD2<UInt32> = .zero
+  /// The numbers of rows that the change reports to the script. A Raft group does not store them.
+  package var counts: SIMD2<Int> = .zero
 
   package init(writer: UInt64, round: Int, ordinal: Int) {
     self.writer = writer

@@ -130,7 +130,10 @@ package final class GraphRounds: @unchecked Sendable {
       if let round { journal?.end(round, isComplete: interruption == nil) }
       if let interruption, let anchor { anchor.hub.noteLoss(interruption, at: anchor) }
       roundCount += 1
-      if roundCount % Self.roundsPerCheckpoint == 0 { anchor?.isDue.store(true, ordering: .relaxed) }
+      if roundCount % Self.roundsPerCheckpoint == 0 || journal?.wantsCheckpoint.load(ordering: .relaxed) == true {
+        journal?.wantsCheckpoint.store(false, ordering: .relaxed)
+        anchor?.isDue.store(true, ordering: .relaxed)
+      }
     }
     if let failure { throw failure }
   }

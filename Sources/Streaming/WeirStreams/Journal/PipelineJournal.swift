@@ -33,6 +33,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     var receiptCount: Int = 0
     /// Whether the last receipt also stands for the rounds that end now.
     var isHolding: Bool = false
+    var reads: JournalReads = JournalReads()
     var failure: KernelError?
     var failureCount: Int = 0
   }
@@ -55,6 +56,10 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   /// Whether the later rounds of a subscription get no marks.
   let isDisabled: Atomic<Bool> = Atomic(false)
   let hasLongFiles: Atomic<Bool> = Atomic(false)
+  /// Whether the answer of a read has ever waited for the first write to its table.
+  let hasWaitingReads: Atomic<Bool> = Atomic(false)
+  /// Set when the answers of reads have made the files long.
+  let wantsCheckpoint: Atomic<Bool> = Atomic(false)
   private let neededEntry: Atomic<Int> = Atomic(0)
   private let hasWaited: Atomic<Bool> = Atomic(false)
   private let hasUnsyncedResults: Atomic<Bool> = Atomic(false)
@@ -220,6 +225,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   func pass(_ reach: Int) {
     state.withLock { own in
       own.passed = max(own.passed, reach)
+      own.reads.pass(reach)
       guard !own.hasTakenEntries, !isWanted else { return }
       let count: Int = own.pending.prefix { $0.reach <= reach }.count
       own.pending.removeFirst(count)

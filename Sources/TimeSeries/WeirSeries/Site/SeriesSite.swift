@@ -144,7 +144,10 @@ package final class SeriesSite: @unchecked Sendable {
   func withLock<Value: ~Copyable>(
     on scope: SeriesLock.Scope, reads: Bool = true, _ body: () throws -> Value
   ) throws -> Value {
-    if !reads, hasHome { try WriteRound.ofTask?.awaitJournal() }
+    if !reads, hasHome, let round = WriteRound.ofTask {
+      try round.journal?.willChange(self)
+      try round.awaitJournal()
+    }
     var hasFeeds = false
     // A statement that fails may have committed rows. Its own error is the one to report.
     defer { if hasFeeds { try? deliveries.deliver() } }

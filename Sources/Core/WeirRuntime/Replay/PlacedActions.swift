@@ -82,12 +82,11 @@ extension SessionContext {
   package func placingWrites<Value: ~Copyable>(
     of function: Function, over rows: [Vector] = [], _ call: () throws -> Value
   ) rethrows -> Value {
-    guard let round = WriteRound.ofTask, let signature = function.placeSignature else { return try call() }
-    var key: UInt64 = signature
-    if let count = rows.first?.count, count > 0 {
-      let ends: UInt32 = WriteRound.checksum(of: rows.flatMap { [$0.slice(0, 1), $0.slice(count - 1, 1)] })
-      key &+= round.stepKey &+ UInt64(ends) << 32 &+ UInt64(count)
-    }
+    guard let round = WriteRound.ofTask else { return try call() }
+    let recordedReads: Bool = exchange(&state.pointee.recordsReads, with: round.journal != nil)
+    defer { state.pointee.recordsReads = recordedReads }
+    guard var key = function.placeSignature else { return try call() }
+    if rows.first?.count ?? 0 > 0 { key &+= round.stepKey &+ RecordedRead.digest(rows) }
     return try state.running(at: ScriptPlace.root(key, in: round), call)
   }
 
