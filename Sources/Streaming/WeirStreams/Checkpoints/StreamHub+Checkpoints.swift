@@ -52,16 +52,19 @@ extension StreamHub {
     deliverHere()
   }
 
-  /// Waits for the checkpoints that are due or under way. A handler only starts them.
+  /// A handler may be waiting for the calling one, or for a table that its transaction has locked.
+  private static var mayAwaitHandlers: Bool { !isInsideNode && !TableTransaction.isRunning }
+
+  /// Waits for the checkpoints that are due or under way. A handler or a transaction only starts them.
   /// - Parameters:
   ///   - node: nil for all pipelines.
   ///   - storesOffsets: whether an offset that is not stored yet makes a checkpoint due.
   /// - Throws: `.interrupted`
   func awaitCheckpoints(of node: PipelineNode? = nil, storesOffsets: Bool = false) throws {
-    if storesOffsets, !Self.isInsideNode { try settleJournals(of: node) }
+    if storesOffsets, Self.mayAwaitHandlers { try settleJournals(of: node) }
     guard pipelines.isInUse.load(ordering: .relaxed) else { return }
     releaseOffsets()
-    if !Self.isInsideNode { try wait(looksAtClock: false) { pipelines.releaserCount == 0 } }
+    if Self.mayAwaitHandlers { try wait(looksAtClock: false) { pipelines.releaserCount == 0 } }
     let runs: [CheckpointRun] = monitor.withLock {
       (node.map { [$0] } ?? pipelines.nodes).compactMap { member in
         guard let pipeline = member.pipeline, node != nil || pipeline.nodes[0] === member else { return nil }
@@ -76,7 +79,7 @@ extension StreamHub {
       }
     }
     for run in runs { performInBackground(run) }
-    guard !Self.isInsideNode else { return }
+    guard Self.mayAwaitHandlers else { return }
     // A pipeline at work begins ever new checkpoints. The second round is for one that had to begin again.
     for _ in 0..<2 {
       let awaited: [CheckpointRun] = monitor.withLock {
@@ -89,10 +92,8 @@ extension StreamHub {
   /// Makes the rounds so far final. A replay could not read the rows of a removed source, and would write its results
   /// again into the successor of a removed output, which has no positions.
   package func willRemove(_ target: StoredTarget) throws {
-    // A handler may be waiting for a table that the transaction has locked.
-    guard !Self.isInsideNode, !TableTransaction.isRunning else { return }
     for journal in monitor.withLock({ subscriptions }).compactMap(\.journal) where journal.uses(target) {
-      try journal.settleIfPossible(syncsOffset: true)
+      if Self.mayAwaitHandlers { try journal.settleIfPossible(syncsOffset: true) }
     }
     var seen: Set<ObjectIdentifier> = []
     for (node, journal) in monitor.withLock({ pipelines.nodes.filter { $0.pipeline != nil }.map { ($0, $0.journal) } })
