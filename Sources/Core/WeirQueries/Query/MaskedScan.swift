@@ -11,7 +11,7 @@ struct MaskedScan {
   let query: QueryExecution
   private let deleted: DeletedRows
 
-  /// - Returns: nil for a source without deleted rows, and for conditions that must not see them.
+  /// - Returns: nil for a source without deleted rows or with many scans, and for conditions that must not see them.
   init?(_ original: QueryExecution) throws {
     var source: SourceRows = original.source
     guard source.parts.count == 1, original.rows.parts[0] == nil, source.columns.allSatisfy({ $0.isDeferred }),
@@ -19,7 +19,8 @@ struct MaskedScan {
       all.pieces.allSatisfy({ $0.positions == nil }),
       try original.plan.conditions.allSatisfy({
         try Self.cannotFail($0.expression, original) && $0.isElementwise(original)
-      })
+      }),
+      all.pieces.count(where: { $0.rows.takesMask() }) > 0
     else { return nil }
     var pieces: [SegmentRows.Piece] = []
     var numbers: [Int] = []

@@ -120,6 +120,14 @@ final class DatabaseRows: PartitionRows {
 
   var hasMarkedRows: Bool { rowCount < storedCount && Shortcut.rowMasks.isOn && onlySkipsRows }
 
+  /// A copy costs about as much as the mask of this many scans.
+  private static let maskedScansMax: Int = 4
+
+  func takesMask() -> Bool {
+    guard hasMarkedRows, sharesColumns, ExecutionMode.current != .eager else { return hasMarkedRows }
+    return partition.derived.countScan() <= Self.maskedScansMax
+  }
+
   func withMarkedRows() -> (rows: any PartitionRows, deleted: DeletedRows) {
     guard hasMarkedRows, let deleted = deletedRows else { return (self, DeletedRows()) }
     return (DatabaseRows(partition, reader, nil, chosen: chosen, isOfQuery: false, isStored: true), deleted)

@@ -50,6 +50,10 @@ final class LoadedColumn: Sendable {
 /// Columns that are computed from immutable files, each identified by the numbers of the columns that it depends on.
 final class DerivedColumns: Sendable {
   private let columns = Mutex<[[Int]: LoadedColumn]>([:])
+  private let scanCount: Atomic<Int> = Atomic(0)
+
+  /// Returns the number of scans so far, with this one.
+  func countScan() -> Int { scanCount.add(1, ordering: .relaxed).newValue }
 
   func isPresent(_ key: [Int]) -> Bool { columns.withLock { $0[key] }?.present != nil }
 

@@ -125,6 +125,8 @@ package protocol PartitionRows: Sendable {
   /// Whether the stored columns have these rows in their order, and deleted rows between them. `column(_:)` has to copy
   /// such a column.
   var hasMarkedRows: Bool { get }
+  /// Counts a scan of such rows. Returns false once copies of the columns, which later scans share, cost less.
+  func takesMask() -> Bool
   /// The stored rows, and the deleted ones among them.
   func withMarkedRows() -> (rows: any PartitionRows, deleted: DeletedRows)
 }
@@ -150,6 +152,7 @@ extension PartitionRows {
   package func blockRanges(of column: Int) throws -> [ClosedRange<Int64>?] { [] }
   package func keeping(blocks: [Int]) -> any PartitionRows { self }
   package var hasMarkedRows: Bool { false }
+  package func takesMask() -> Bool { false }
   package func withMarkedRows() -> (rows: any PartitionRows, deleted: DeletedRows) { (self, DeletedRows()) }
 }
 
