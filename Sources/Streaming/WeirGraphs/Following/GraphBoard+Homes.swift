@@ -70,12 +70,13 @@ extension GraphBoard {
     }
   }
 
-  /// Runs a change of a graph, and then settles its name, also after an error.
+  /// Runs a change of a graph, and then settles its name, also after an error. It throws the first error.
   func settling(_ name: String, in session: SessionContext, _ body: () throws -> Void) throws {
     try changing([name], in: session) {
       let outcome: Result<Void, any Error> = Result(catching: body)
-      try settle(name, in: session)
+      let settled: Result<Void, any Error> = Result { try settle(name, in: session) }
       try outcome.get()
+      try settled.get()
     }
   }
 
