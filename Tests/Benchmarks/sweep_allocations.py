@@ -3,9 +3,9 @@
 
     sweep_allocations.py WEIR [--rows N] [--only NAME,...]
 
-A tuple or a dictionary of objects needs an object for each member, so such results are left out. A SYMBOL result may
-have one for each distinct string. The exit status is 1 when a call makes more other allocations than a quarter of its
-rows. Needs Python, a C compiler and an optimised build.
+A tuple, code or a dictionary of objects needs an object for each member, so such results are left out. A SYMBOL result
+may have one for each distinct string. The exit status is 1 when a call makes more other allocations than a quarter of
+its rows. Needs Python, a C compiler and an optimised build.
 """
 
 import argparse
@@ -39,7 +39,7 @@ TYPES |= {"timestamp": "2024.01.01T00:00:00.000 + {} * 1000", "string": TEXT, "s
 TYPES |= {"blob": f"blob({TEXT})", "array": "arrayVector(2 * (1..t.size()), stretch({} * 0.5, 2 * t.size()))"}
 BODY = """code = parseExpr(text); before = allocations(); result = eval(code); count = allocations() - before
   if (type(result) == SYMBOL && form(result) in [VECTOR, MATRIX]) count -= nunique(flatten(result))
-  return type(result) == ANY ? 0 : count
+  return type(result) in [ANY, CODE] ? 0 : count
 """
 
 

@@ -89,13 +89,19 @@ package enum ElementPositions {
   /// A BOOL for each element but the last: whether the next one differs. Rows of an array vector compare as a whole.
   private static func differencesOfNeighbours(_ vector: Vector) throws -> Vector {
     let count: Int = vector.count - 1
-    guard vector.storage == .array else {
+    guard let lists = vector as? ArrayVector else {
       return try FlatOperators.apply(
         .notEqual, FlatOperand(vector.slice(1, count), isScalar: false),
         FlatOperand(vector.slice(0, count), isScalar: false))
     }
+    let offsets: [Int] = lists.offsets
     return try FixedVector.ofIntegers(.bool, count: count) { row in
-      try ObjectEquality.equals(vector.cell(at: row), vector.cell(at: row + 1), tolerance: 0) ? 0 : 1
+      let length: Int = offsets[row + 1] - offsets[row]
+      guard offsets[row + 2] - offsets[row + 1] == length else { return 1 }
+      let isEqual: Bool = try (offsets[row]..<offsets[row + 1]).allSatisfy {
+        try ObjectEquality.equals(lists.values.cell(at: $0), lists.values.cell(at: $0 + length), tolerance: 0)
+      }
+      return isEqual ? 0 : 1
     }
   }
 

@@ -119,8 +119,9 @@ extension StandardCatalog {
     Builtin("decodeShortGenomeSeq(X)", aliases: ["decodeSGS"], axis: .elementwise) { call in
       try mapping(call) { codes in
         let integers =
-          try codes.type.isIntegerLike && codes.storage.isFixedWidth
-          ? codes.longs() : FixedVector.ofIntegers(.long, count: codes.count) { try codes.cell(at: $0).asInt64() }
+          try (codes.type.isIntegerLike || codes.type.isDecimal) && codes.storage.isFixedWidth
+          ? codes.cast(to: .long).longs()
+          : FixedVector.ofIntegers(.long, count: codes.count) { try codes.cell(at: $0).asInt64() }
         return try inPieces(integers, call) { longs in
           let values = longs.pointer(Int64.self)
           return try StringVector.written(count: longs.count, bytesMax: GenomeSequence.basesMax) {

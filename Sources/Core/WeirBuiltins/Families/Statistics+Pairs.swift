@@ -67,7 +67,12 @@ extension StandardCatalog {
       if let (x, y) = PairAxis.lists(call) {
         return .vector(try Numbers.vector(try Association.mutualInformation(x.values, y.values, offsets: x.offsets)))
       }
-      return try PairAxis.apply(call) { .double(try Association.mutualInformation($0, $1, offsets: [0, $0.count])[0]) }
+      return try PairAxis.apply(call) { x, y in
+        guard !x.hasLists, !y.hasLists else {
+          throw KernelError.type("\(call.name): if one argument has a vector in each row, the other needs that too")
+        }
+        return .double(try Association.mutualInformation(x, y, offsets: [0, x.count])[0])
+      }
     },
     Builtin("autocorr(X, lag)", axis: .aggregate) { call in
       let lag = try call.int(1)

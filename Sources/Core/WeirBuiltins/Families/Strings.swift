@@ -91,6 +91,9 @@ extension StandardCatalog {
       let tail = call.has(1) ? call[1].text : ""
       guard call.has(0) else { return .string(tail) }
       guard let texts = call[0].vector else { return .string(call[0].text + tail) }
+      guard !texts.hasLists else {
+        throw call.expected(0, "a scalar or a vector of scalars", hint: "join the rows first: `flatten(X)`")
+      }
       return .string(try TextSearch.joined(texts, by: tail))
     },
     trimming("trim", left: true, right: true),

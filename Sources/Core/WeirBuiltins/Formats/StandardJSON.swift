@@ -21,13 +21,29 @@ enum StandardJSON {
   }
 
   private static func list(_ vector: Vector) throws -> String {
-    let isPlain =
-      vector.type.category == .integral || vector.type.category == .floating || vector.type.category == .logical
-    return "[" + (try TextSearch.joined(members(vector), by: isPlain && vector.type != .char ? ", " : ",")) + "]"
+    "[" + (try TextSearch.joined(members(vector), by: separator(for: vector.type))) + "]"
+  }
+
+  private static func separator(for type: ElementType) -> String {
+    [.integral, .floating, .logical].contains(type.category) && type != .char ? ", " : ","
+  }
+
+  private static func rows(of lists: ArrayVector) throws -> StringVector {
+    let values: StringVector = try members(lists.values)
+    let between: String = separator(for: lists.type)
+    return try StringVector.written(count: lists.count) { row, bytes in
+      bytes.append(UInt8(ascii: "["))
+      for index in lists.offsets[row]..<lists.offsets[row + 1] {
+        if index > lists.offsets[row] { bytes += between.utf8 }
+        bytes += values.bytes(at: index)
+      }
+      bytes.append(UInt8(ascii: "]"))
+    }
   }
 
   private static func members(_ vector: Vector) throws -> StringVector {
     try ValueWalk.check()
+    if let lists = vector as? ArrayVector { return try rows(of: lists) }
     let type: ElementType = vector.type
     let isNumber: Bool = type == .long || type == .double || type.isDecimal
     let isText: Bool = !vector.storage.isNested && (type.isLiteral || type.isTemporal || isNumber)

@@ -13,6 +13,7 @@ package enum ValueDescription {
       if let instance = value.instance { return "an instance of `\(instance.classObject.name)`" }
       if value.code != nil { return "metacode" }
       return value.isNull ? "a null \(type)" : "the \(type) \(value.text)"
+    case .vector where value.vector?.storage == .array: return "an array vector of \(type)"
     case .vector: return value.elementType == .any ? "a tuple" : "a vector of \(type)"
     case .pair: return "a pair of \(type)"
     case .matrix: return "a matrix of \(type)"

@@ -159,6 +159,12 @@ extension Vector {
     guard storage == .string else { return cell(at: index).text }
     return String(decoding: unsafeDowncast(self, to: StringVector.self).bytes(at: index), as: UTF8.self)
   }
+
+  /// Whether some elements are vectors. `text(at:)` gives the empty string for those.
+  package final var hasLists: Bool {
+    guard let tuple = self as? AnyVector else { return storage == .array }
+    return (0..<count).contains { index in tuple.withCell(index) { $0.heapKind == .vector } }
+  }
 }
 
 extension StringVector {

@@ -42,12 +42,20 @@ enum LiteralOperators {
   ) throws -> Vector? {
     let result = try FixedVector(.bool, count: count)
     let doubles = try numbers.vector.cast(to: .double)
+    guard let strings = try texts.vector as? StringVector ?? texts.vector.cast(to: .string) as? StringVector else {
+      preconditionFailure("a vector of STRING has strings")
+    }
     for row in 0..<count {
       try Interruption.check(atRow: row)
-      let (text, number) = (texts.vector.text(at: texts.index(row)), doubles.cell(at: numbers.index(row)).rawDouble)
-      if Double(text) == number { return nil }
-      let word = number == 0 ? "false" : "true"
-      let isEqual = number.isNull ? text.isEmpty : numbers.type == .bool && text.lowercased() == word
+      let (text, number) = (strings.bytes(at: texts.index(row)), doubles.cell(at: numbers.index(row)).rawDouble)
+      // The parser ignores what follows a number, so it only spares the other rows their `String`.
+      if try ScalarParser.cast(text, to: .double).rawDouble == number,
+        Double(String(decoding: text, as: UTF8.self)) == number
+      {
+        return nil
+      }
+      let isEqual =
+        number.isNull ? text.isEmpty : numbers.type == .bool && ScalarParser.spells(text, number == 0 ? "false" : "true")
       result.pointer(Int8.self)[row] = isEqual == (operation == .equal) ? 1 : 0
     }
     return result
