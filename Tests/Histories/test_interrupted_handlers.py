@@ -77,15 +77,25 @@ HANDLERS = {
     }""",
     "matched delete": """add(t, rows.k, rows.v); delete from t where k < rows.k[1]; pause()
     add(second(), [0], [matchedRowCount()])""",
+    "join function": """new = select k, v from (lj(rows, t, `k)) where isNull(t_v)
+    joined = lj(rows, t, `k); add(t, new.k, new.v); add(second(), joined.k, joined.t_v)""",
+    "delete in memory": """new = select * from rows; delete from new where exists (select * from t where t.k = new.k)
+    add(t, new.k, new.v); add(second(), new.k, new.v)""",
+    "read after a write": "add(t, rows.k, rows.v); n = size(t); add(t, [0], [n]); add(second(), [0], [n])",
     "counted upsert": """n = t.tableUpsert(table([0] <- rows.k as k, [0l] <- rows.v as v), keyColNames=`k); pause()
     add(second(), [0, 1], [n[0], n[1]])""",
 }
 # Only stream tables have columns and rows by index.
-INDEXING = """n = size(t); a = t.v.sum(); b = t["v"][n - 1]; c = t[n - 1, 1]; d = last(tail(t, 1).v)
+INDEXING = """n = size(t); a = t["v"].sum(); b = t["v"][n - 1]; c = t[n - 1, 1]; d = last(tail(t, 1).v)
 add(t, rows.k, rows.v); add(second(), 0..4, [n, a, b, c, d])"""
 APPENDING = [name for name, text in HANDLERS.items() if not re.search("update|bump|delete|upsert", text.lower())]
 DRAWN = list(HANDLERS)
 HANDLERS["indices"] = INDEXING
+HANDLERS["mask"] = 'old = t[t["k"] > 1]; n = size(t[0:]); add(t, rows.k, rows.v); add(second(), [size(old)], [n])'
+HANDLERS["all rows"] = """n = 0; for (row in t) n += 1
+local = select * from rows; local.append!(t); both = unionAll(rows, t)
+add(t, rows.k, rows.v); add(second(), 0..2, [n, size(local), size(both)])"""
+HANDLERS["first count"] = "n = exec count(*) from t; add(t, rows.k, rows.v); add(second(), [0], [n])"
 HANDLERS["new keys"] = """for (x in rows.k % 3 + 1) { n = tableInsert(t, x, 1); pause(); add(second(), [x], [n]) }"""
 FIRST = "table([0] as k, [0l] as v)"
 # The statement that creates or opens each target, and the expression that finds it.
@@ -110,6 +120,7 @@ TARGETS = {
 }
 SPECIAL_TARGETS = {
     "queued": (TARGETS["stream"][0].replace(", asynWrite=false", ""), "objByName(`kept)"),
+    "short": (TARGETS["stream"][0].replace("asynWrite=false", "preCache=1"), "objByName(`kept)"),
     "keyed": (TARGETS["stream"][0].replace("streamTable(", "keyedStreamTable(`k, "), "objByName(`kept)"),
 }
 SECOND = """enableTableShareAndPersistence(streamTable(1:0, `k`v, [INT, LONG]), `copies)
@@ -193,6 +204,7 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
 @pytest.mark.parametrize(
     ("handler", "target"),
     [("indices", "stream"), ("indices", "queued"), ("new keys", "keyed")]
+    + [("mask", "stream"), ("all rows", "stream"), ("all rows", "mvcc")]
     + [("matched delete", "mvcc"), ("matched delete", "dfs"), ("ids kept in a variable", "queued")],
 )
 def test_the_reads_of_each_kind_of_table(handler: str, target: str) -> None:
@@ -228,6 +240,12 @@ def test_a_read_of_a_time_series_table(read: str) -> None:
         weir.restart()
         answers = weir.run(start, "flushStreaming(); exec v from copies", "exec v from p.t")
         assert [answer.data for answer in answers[1:]] == [[1], [0, 5, 6]]
+
+
+def test_a_restart_that_loads_few_rows() -> None:
+    """Only the last result is compared, because the query of the target misses the rows that are not loaded."""
+    expected, _ = play("first count", "short", "graph", None)
+    assert play("first count", "short", "graph", 1)[0][-1] == expected[-1] == (0, 3)
 
 
 def test_a_table_of_reference_data_stays_out_of_the_journal() -> None:

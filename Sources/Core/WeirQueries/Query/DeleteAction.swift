@@ -51,6 +51,7 @@ final class DeleteAction: Action {
 
   private func change(_ frame: Frame) throws {
     let value = isCompound ? try frame.table(table) : try table.eval(frame)
+    frame.noteChange(of: value)
     do {
       try ColumnArguments.requireRead(of: value, for: .delete(statement), scope, frame.session)
       try source?.requireFirst(value, of: "delete", frame)

@@ -12,8 +12,10 @@ final class JoinCallNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
-    do { return .table(try frame.inStatement { try QuerySource.join(join).rows(frame).table() }) } catch {
-      throw placed(error)
-    }
+    do {
+      return try frame.recordingQuery(isJoin: true, { 0 }) {
+        .table(try frame.inStatement { try QuerySource.join(join).rows(frame).table() })
+      }
+    } catch { throw placed(error) }
   }
 }

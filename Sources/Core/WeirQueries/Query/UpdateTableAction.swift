@@ -56,6 +56,7 @@ final class UpdateTableAction: Action {
 
   private func change(_ frame: Frame) throws {
     let value = isCompound ? try frame.table(table) : try table.eval(frame)
+    frame.noteChange(of: value)
     do {
       try ColumnArguments.requireRead(of: value, for: .update(statement), scope, frame.session)
       let names = try statement.settings.map { try UpdateTableAction.columnName($0.column) }

@@ -498,24 +498,16 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
       return result
     }
     if AccessGate.isActive { try requireReadableTables(in: call) }
-    if call.state.pointee.recordsReads, let result = try evaluateRecording(call) { return result }
+    if call.state.pointee.recordsReads, let result = try call.recordingReads(by: self, evaluateWhole) { return result }
+    return try evaluateWhole(call)
+  }
+
+  @inline(__always)
+  private func evaluateWhole(_ call: borrowing Call) throws -> Cell {
     let result = try evaluate(call)
     // After an interruption the result is incomplete.
     try call.state.pointee.checkCancellation()
     return result
-  }
-
-  /// - Returns: nil, with nothing done, unless an argument is a stored table.
-  @inline(never)
-  private func evaluateRecording(_ call: borrowing Call) throws -> Cell? {
-    guard (0..<call.count).contains(where: { call[$0].heapKind == .table || call[$0].heapKind == .resource }),
-      declaration.stability == .immutable, !declaration.callsArguments, !changesArguments
-    else { return nil }
-    return try call.session.recordingCall(name, call.arguments, count: call.count) { arguments in
-      let result: Cell = try evaluate(call.with(arguments))
-      try call.state.pointee.checkCancellation()
-      return result
-    }
   }
 
   @inline(__always)

@@ -61,13 +61,6 @@ package struct Call: ~Copyable {
     argumentNames = nil
   }
 
-  /// The same call with other values for its arguments, which keep their names.
-  func with(_ values: UnsafeMutablePointer<Cell>) -> Call {
-    Call(
-      values, count: count, state: state, function: function.takeUnretainedValue(),
-      argumentNames: argumentNames?.takeUnretainedValue())
-  }
-
   package var session: SessionContext { state.pointee.session.takeUnretainedValue() }
 
   /// The name of the function, for errors.

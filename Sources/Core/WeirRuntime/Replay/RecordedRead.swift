@@ -4,12 +4,12 @@ import WeirTables
 /// One query or other read of stored tables in a round of a pipeline. The journal records its answer, because a replay
 /// finds tables that already have the later writes of the pipeline.
 ///
-///     return try RecordedRead(in: round, owner: nil) { key }.answer(in: session) { try query() }
+///     return try RecordedRead(in: round) { key }.answer(in: session) { try query() }
 ///     // In `query`, for each table:
 ///     session.read?.note(table)
 ///
-/// A stream table only grows, so its answer is the offset of its end, and a replay hides the later rows. For any other
-/// table the answer is the value of the whole read.
+/// The answer is the value of the read. A query of a stream table that shows all its rows needs less: the table only
+/// grows, so its answer is the offset of its end, and a replay hides the later rows.
 package final class RecordedRead {
   /// Larger values are not recorded.
   package static let bytesMax: Int = 64 << 20
@@ -17,45 +17,51 @@ package final class RecordedRead {
   /// The locals of the frame of a query. Its subqueries in that frame are parts of this read.
   let owner: UnsafeMutablePointer<Cell>?
   private let round: WriteRound
+  private let isQuery: Bool
   private let describe: () -> UInt64
-  /// It is nil in a round without a journal.
-  private lazy var key: UInt64? = round.nextKey(ofRead: describe())
+  /// Nil if the round records no more reads.
+  private lazy var key: UInt64? = round.nextKey(ofRead: otherTables.reduce(describe()) { $0 &* 31 &+ Self.digest($1) })
   private var tables: [ObjectIdentifier] = []
+  /// The columns of the tables in memory that a join function has opened.
+  private var otherTables: [[Vector]] = []
   private var streamEnds: [(table: Table, offset: Int)] = []
 
   /// - Parameter describe: returns a hash of the read's text and arguments. A replay that reads something else thus
   ///   gets no recorded answer.
-  init(in round: WriteRound, owner: UnsafeMutablePointer<Cell>?, _ describe: @escaping () -> UInt64) {
+  init(
+    in round: WriteRound, owner: UnsafeMutablePointer<Cell>? = nil, isQuery: Bool = false,
+    _ describe: @escaping () -> UInt64
+  ) {
     self.round = round
     self.owner = owner
+    self.isQuery = isQuery
     self.describe = describe
   }
 
-  /// Adds a table, or the site of the time-series tables, by the object that `WriteRound.mark` gets for it.
-  package func note(_ table: AnyObject) {
-    if !tables.contains(ObjectIdentifier(table)) { tables.append(ObjectIdentifier(table)) }
+  /// Adds a table, or the site of the time-series tables, by the object that `WriteRound.willChange` gets for it.
+  package func note(_ table: AnyObject?) {
+    if let table, !tables.contains(ObjectIdentifier(table)) { tables.append(ObjectIdentifier(table)) }
   }
 
-  /// Adds a value if it is a stored table, but not a stream table.
-  func note(_ value: borrowing Cell, in session: SessionContext) {
-    if let table = value.recordedTable(in: session) { note(table) }
-  }
-
-  /// Returns the rows of a table as the earlier run has seen them; nil for the present ones.
-  /// - Parameter present: is evaluated only for a stored stream table.
-  func earlierRows(of table: Table, present: @autoclosure () -> TableSnapshot) -> TableSnapshot? {
-    guard table.isStored else { return nil }
-    guard table.kind.isStream else {
-      if let sink = table.sink { note(sink) }
+  /// Adds a table that the read opens.
+  /// - Returns: its rows as the earlier run has seen them; nil for the present ones.
+  func open(_ table: Table, at present: @autoclosure () -> TableSnapshot) throws -> TableSnapshot? {
+    guard let store = table.store else {
+      if !isQuery, table.isPrivate { otherTables.append(present().columns) }
       return nil
     }
-    let rows: TableSnapshot = present()
-    let presentEnd: Int = rows.firstOffset + rows.rowCount
-    if !streamEnds.contains(where: { $0.table === table }), let key {
-      let own: UInt64 = key &+ UInt64(streamEnds.count + 1)
-      streamEnds.append((table, round.end(ofStream: table.sink, at: presentEnd, as: own)))
+    if isQuery, table.retainingSink != nil { return try earlierRows(of: table, present()) }
+    note(store)
+    return nil
+  }
+
+  /// Returns the rows of a stream table without those that the earlier run has not seen; nil if there are none.
+  func earlierRows(of table: Table, _ rows: TableSnapshot) throws -> TableSnapshot? {
+    let present: Int = rows.firstOffset + rows.rowCount
+    if !streamEnds.contains(where: { $0.table === table }), let key, let store = table.store {
+      streamEnds.append((table, try round.end(ofStream: store, at: present, as: key &+ UInt64(streamEnds.count + 1))))
     }
-    guard round.history != .none, let end = streamEnds.first(where: { $0.table === table })?.offset, end < presentEnd
+    guard round.history != .none, let end = streamEnds.first(where: { $0.table === table })?.offset, end < present
     else { return nil }
     return rows.ending(at: end)
   }
@@ -65,19 +71,33 @@ package final class RecordedRead {
   func answer(in session: SessionContext, _ body: () throws -> Cell) throws -> Cell {
     let outer: RecordedRead? = exchange(&session.read, with: self)
     defer { session.read = outer }
-    let value: Cell = try body()
-    guard !tables.isEmpty, let key, let journal = round.journal else { return value }
-    let recorded: [UInt8]? = round.note(key)
-    guard recorded != nil || journal.recordsReads(of: tables), try value.isPlainData() else { return value }
-    if let recorded {
-      let header: [UInt8] = Array(recorded.prefix(SavedValue.headerBytes))
-      let rest: [UInt8] = Array(recorded.dropFirst(SavedValue.headerBytes))
-      return try SavedValue.decode(header: header, body: rest, in: "the journal of a pipeline", at: 0)
+    let value: Cell
+    do { value = try body() } catch {
+      // The later rows may cause an error that the earlier run has not had.
+      guard !tables.isEmpty, let recorded = try recordedValue() else { throw error }
+      try Interruption.check()
+      return recorded
     }
-    if try MemorySize.bytes(value) <= Self.bytesMax {
-      try journal.add(read: try SavedValue.encode(value), of: tables, as: key, to: round.number)
-    }
+    guard !tables.isEmpty, let key, round.note(key) != nil || isWanted, try value.isPlainData() else { return value }
+    if let recorded = try recordedValue() { return recorded }
+    try record(value)
     return value
+  }
+
+  /// Whether the journal would take a value of these tables.
+  var isWanted: Bool { key != nil && round.journal?.recordsReads(of: tables) == true }
+
+  func recordedValue() throws -> Cell? {
+    guard let bytes = key.flatMap(round.note) else { return nil }
+    let header: [UInt8] = Array(bytes.prefix(SavedValue.headerBytes))
+    let body: [UInt8] = Array(bytes.dropFirst(SavedValue.headerBytes))
+    return try SavedValue.decode(header: header, body: body, in: "the journal of a pipeline", at: 0)
+  }
+
+  /// - Precondition: the value `isPlainData`.
+  func record(_ value: borrowing Cell) throws {
+    guard let key, try MemorySize.bytes(value) <= Self.bytesMax else { return }
+    try round.journal?.add(read: try SavedValue.encode(value), of: tables, as: key, to: round.number)
   }
 
   /// A hash of an argument that is the same in a replay. It looks only at the ends of columns, and not into objects
@@ -96,15 +116,16 @@ package final class RecordedRead {
 }
 
 extension Table {
-  var isStored: Bool { sink?.isDurable == true || isReplicated }
+  /// The object that stands for it in a `RecordedRead`; nil for a table in memory.
+  var store: AnyObject? { replicator?.groupIdentity ?? sink.flatMap { $0.isDurable ? $0 : nil } }
+
   fileprivate var isPrivate: Bool { kind == .regular && !isShared && sink == nil }
 }
 
 extension Cell {
-  /// The object that stands for a stored table in a `RecordedRead`; nil for a stream table, and for other values.
-  func recordedTable(in session: SessionContext) -> AnyObject? {
-    if let table { return table.isStored && !table.kind.isStream ? table.sink : nil }
-    guard heapKind == .resource else { return nil }
+  /// As `Table.store`, for a table of any kind.
+  func store(in session: SessionContext) -> AnyObject? {
+    guard heapKind == .resource else { return table?.store }
     return databaseTable ?? (object is any UnreadRowsSource || object is any UnreadRows ? session.timeSeries : nil)
   }
 

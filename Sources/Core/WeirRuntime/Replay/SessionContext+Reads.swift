@@ -9,75 +9,71 @@ extension Frame {
   /// The read of the query that runs in this frame.
   package var read: RecordedRead? { recordsReads && session.read?.owner == locals ? session.read : nil }
 
-  /// Runs a query as a read of its own, unless it is a subquery.
+  /// Runs a query or a join function as a read of its own, unless it is a part of a query.
   /// - Parameters:
   ///   - series: for a query that reads time-series tables.
   ///   - describe: as in `RecordedRead.init`.
   @inline(never)
   package func recordingQuery(
-    of series: (any TimeSeriesStatements)? = nil, _ describe: @escaping () -> UInt64, _ query: () throws -> Cell
+    of series: (any TimeSeriesStatements)? = nil, isJoin: Bool = false, _ describe: @escaping () -> UInt64,
+    _ query: () throws -> Cell
   ) throws -> Cell {
-    guard recordsReads, let round = WriteRound.ofTask, round.journal != nil else { return try query() }
-    let own: RecordedRead = read ?? RecordedRead(in: round, owner: locals, describe)
-    if let series { own.note(series) }
+    guard let round = session.recordingRound else { return try query() }
+    let own: RecordedRead = read ?? RecordedRead(in: round, owner: locals, isQuery: !isJoin, describe)
+    own.note(series)
     return own === read ? try query() : try own.answer(in: session, query)
-  }
-
-  /// As `recordingPart`, for one index.
-  @inline(never)
-  func recordingElement(of value: borrowing Cell, at index: borrowing Cell) throws -> Cell? {
-    guard value.isStoredTable(in: session) else { return nil }
-    let indices: ArgumentSlab = ArgumentSlab(count: 1)
-    indices[0] = index.copy()
-    return try recordingPart(of: value, at: indices)
   }
 
   /// Takes columns, rows or a cell from a value.
   /// - Returns: nil, with nothing done, unless it is a stored table.
   @inline(never)
-  func recordingPart(of value: borrowing Cell, at indices: borrowing ArgumentSlab) throws -> Cell? {
-    guard value.isStoredTable(in: session) else { return nil }
-    let count: Int = indices.count
-    let arguments: ArgumentSlab = ArgumentSlab(count: count + 1)
-    arguments[0] = value.copy()
-    for index in 0..<count { arguments[index + 1] = indices[index].copy() }
-    return try session.recordingCall("", arguments.cells, count: count + 1) {
-      try FunctionCall.subscripted($0[0], $0 + 1, count: count, session: session)
+  func recordingPart(of value: borrowing Cell, at indices: UnsafeMutablePointer<Cell>, count: Int) throws -> Cell? {
+    guard let store = value.store(in: session), let read = session.read("", indices, count: count) else { return nil }
+    read.note(store)
+    let table: EmbeddedValue = EmbeddedValue(value.copy())
+    return try read.answer(in: session) {
+      try FunctionCall.subscripted(table.cell, indices, count: count, session: session)
     }
   }
 }
 
 extension SessionContext {
-  /// Calls a function without side effects.
-  /// - Returns: nil, with nothing done, unless an argument is a stored table.
-  @inline(never)
-  func recordingCall(
-    _ name: String, _ arguments: UnsafeMutablePointer<Cell>, count: Int,
-    _ call: (UnsafeMutablePointer<Cell>) throws -> Cell
-  ) throws -> Cell? {
-    guard (0..<count).contains(where: { arguments[$0].isStoredTable(in: self) }),
-      let read = read(name, arguments, count: count)
-    else { return nil }
-    return try read.answer(in: self) {
-      let earlier: ArgumentSlab = ArgumentSlab(count: count)
-      var hidesRows: Bool = false
-      for index in 0..<count {
-        read.note(arguments[index], in: self)
-        let view: Table? = arguments[index].table.flatMap(read.earlierTable)
-        earlier[index] = view.map { .table($0) } ?? arguments[index].copy()
-        hidesRows = hidesRows || view != nil
-      }
-      // The call on the tables themselves checks the privileges, and shows whether it returns one of them.
-      let present: Cell = try call(arguments)
-      guard hidesRows, try present.isPlainData() else { return present }
-      return try call(earlier.cells)
-    }
+  fileprivate var recordingRound: WriteRound? {
+    state.pointee.recordsReads ? WriteRound.ofTask.flatMap { $0.journal == nil ? nil : $0 } : nil
   }
 
-  private func read(_ name: String, _ arguments: UnsafeMutablePointer<Cell>, count: Int) -> RecordedRead? {
-    guard let round = WriteRound.ofTask, round.journal != nil else { return nil }
+  fileprivate func read(_ name: String, _ arguments: UnsafeMutablePointer<Cell>, count: Int) -> RecordedRead? {
+    guard let round = recordingRound else { return nil }
     let key: UInt64 = (0..<count).reduce(WriteMark.key(name)) { $0 &* 31 &+ RecordedRead.digest(arguments[$1]) }
-    return RecordedRead(in: round, owner: nil) { key }
+    return RecordedRead(in: round) { key }
+  }
+
+  /// Records all rows of a stored table, for a reader that returns no value: a loop, or a change of a table in memory.
+  /// - Returns: the rows of the earlier run; nil for the present ones, and for any other value.
+  @inline(never)
+  package func earlierCopy(of value: borrowing Cell) throws -> Cell? {
+    guard let round = recordingRound, let store = value.store(in: self), value.isAnyTable,
+      let shape = try value.rowTarget?.columnShape()
+    else { return nil }
+    let read: RecordedRead = RecordedRead(in: round) { WriteMark.key(shape.names.joined(separator: ",")) }
+    read.note(store)
+    if let recorded = try read.recordedValue() { return recorded }
+    guard read.isWanted else { return nil }
+    var rows: TableSnapshot = try value.table?.snapshotForQuery() ?? shape
+    if let view = try value.segmentedTable?.partitions() {
+      let parts: Range<Int> = 0..<view.count
+      guard parts.reduce(0, { $0 + view.rowCount(of: $1) }) * shape.names.count * 8 <= RecordedRead.bytesMax else {
+        return nil
+      }
+      let pieces: [any PartitionRows] = try parts.map(view.open)
+      let columns: [Vector] = try shape.columns.indices.map { index in
+        try Vector.concatenated([shape.columns[index]] + pieces.map { try $0.column(index) })
+      }
+      rows = TableSnapshot(differentNames: shape.names, columns: columns)
+    }
+    let copy: Cell = .table(try Table(names: rows.names, columns: rows.columns))
+    if try copy.isPlainData() { try read.record(copy) }
+    return nil
   }
 
   /// Runs an `update` or a `delete`, and sets `matchedRowCount` also if a table skips it.
@@ -92,36 +88,43 @@ extension SessionContext {
 }
 
 extension Call {
+  /// Calls a built-in.
+  /// - Returns: nil, with nothing done, unless it reads a stored table among its arguments.
+  @inline(never)
+  func recordingReads(by function: BuiltinFunction, _ evaluate: (borrowing Call) throws -> Cell) throws -> Cell? {
+    guard (0..<count).contains(where: { self[$0].heapKind == .table || self[$0].heapKind == .resource }) else {
+      return nil
+    }
+    guard !function.changesArguments else {
+      // A table or an engine takes the rows of the second argument.
+      guard count > 1, self[1].table?.store != nil, self[0].rowTarget != nil,
+        let rows = try session.earlierCopy(of: self[1])
+      else { return nil }
+      let earlier: EmbeddedValue = EmbeddedValue(rows)
+      return try replacing({ index, _ in index == 1 ? earlier.cell.copy() : nil }, body: evaluate)
+    }
+    // The result of `submitJob` and its like belongs to this run.
+    let startsWork: Bool =
+      function.declaration.stability == .volatile && (0..<count).contains { self[$0].heapKind == .function }
+    let stores: [AnyObject] = (0..<count).compactMap { self[$0].store(in: session) }
+    guard !stores.isEmpty, !startsWork, let read = session.read(name, arguments, count: count) else { return nil }
+    for store in stores { read.note(store) }
+    return try read.answer(in: session) { try evaluate(self) }
+  }
+
   /// Appends rows to the first argument, and returns their number. A stored stream table with a key drops the rows that
   /// it has, so a replay counts those that were new in the earlier run.
   @inline(__always)
   package func countingNewRows(_ append: (borrowing Call) throws -> Int) throws -> Int {
-    guard state.pointee.recordsReads, let table = self[0].table, table.kind.isStream, table.key != nil, table.isStored,
-      let round = WriteRound.ofTask
+    guard state.pointee.recordsReads, let table = self[0].table, table.kind.isStream, table.key != nil,
+      table.store != nil, let read = session.read(name, arguments, count: count)
     else { return try append(self) }
-    let key: UInt64 = count > 1 ? RecordedRead.digest(self[1]) : 0
-    let earlier: Table? = RecordedRead(in: round, owner: nil) { key }.earlierTable(table)
+    let earlier: TableSnapshot? = try read.earlierRows(of: table, table.unnotedSnapshot)
     let added: Int = try append(self)
     let counts: [Int64] = try WriteRound.noting(.rowCount) {
-      [Int64(try earlier.map { try withFirst(.table($0), append) } ?? added)]
+      guard let earlier else { return [Int64(added)] }
+      return [Int64(try withFirst(.table(Table(earlier, kind: table.kind, key: table.key)), append))]
     }
     return counts.first.map { Int($0) } ?? added
-  }
-}
-
-extension RecordedRead {
-  fileprivate func earlierTable(_ table: Table) -> Table? {
-    earlierRows(of: table, present: table.unnotedSnapshot).map { Table($0, kind: table.kind, key: table.key) }
-  }
-}
-
-extension Cell {
-  @inline(never)
-  func isStoredTable(withColumn name: String) -> Bool {
-    table.map { $0.isStored && $0.unnotedSnapshot.columnIndex(name) != nil } ?? false
-  }
-
-  fileprivate func isStoredTable(in session: SessionContext) -> Bool {
-    table?.isStored ?? (recordedTable(in: session) != nil)
   }
 }

@@ -17,6 +17,8 @@ package final class StatementScope {
   private var foundTables: [(function: Function, arguments: [EmbeddedValue], table: EmbeddedValue)] = []
   /// The rows of objects that are no tables, such as engines.
   fileprivate var readRows: [ObjectIdentifier: (object: EmbeddedValue, rows: TableSnapshot)] = [:]
+  /// Whether a pipeline changes a table in memory by it. A replay does that again, and needs the same sources.
+  fileprivate var changesMemory: Bool = false
   /// Whether the whole statement runs again when another process has replaced a file that it reads.
   package let rereads: Bool
   /// The snapshots of time-series tables, which a module above takes.
@@ -90,6 +92,17 @@ extension Frame {
   /// Evaluates a table of the statement. A name means the same table wherever the statement has it.
   package func table(_ node: Node) throws -> Cell {
     guard let statement else { return try node.eval(self) }
+    let value: Cell = try table(node, in: statement)
+    guard statement.changesMemory, read == nil, let earlier = try session.earlierCopy(of: value) else { return value }
+    return earlier
+  }
+
+  /// Tells the statement of an `update` or `delete` which table it changes.
+  package func noteChange(of table: borrowing Cell) {
+    if recordsReads { statement?.changesMemory = table.store(in: session) == nil }
+  }
+
+  private func table(_ node: Node, in statement: StatementScope) throws -> Cell {
     Simulation.offerTurn()
     if let call = node as? CallNode { return try call.table(in: statement, self) }
     guard let name = (node as? LateNameNode)?.name else { return try node.eval(self) }
@@ -101,7 +114,7 @@ extension Frame {
 
   /// The statement's version of `Cell.readableRows`.
   package func readableRows(of value: borrowing Cell) throws -> TableSnapshot? {
-    read?.note(value, in: session)
+    if value.heapKind == .resource { read?.note(value.store(in: session)) }
     guard value.heapKind == .resource, let statement else { return try value.readableRows() }
     let object = value.object
     if let known = statement.readRows[ObjectIdentifier(object)] { return known.rows }
@@ -114,7 +127,7 @@ extension Frame {
   package func unnotedSnapshot(of table: Table) throws -> TableSnapshot {
     try table.requireReadable()
     let present: TableSnapshot = statement?.versions.snapshot(of: table) ?? table.unnotedSnapshot
-    return read?.earlierRows(of: table, present: present) ?? present
+    return try read?.open(table, at: present) ?? present
   }
 
   /// The statement's version of a table in memory, all of whose rows count as read.
@@ -139,7 +152,7 @@ extension Frame {
   /// The statement's version of a table that is read in parts; nil for another value.
   package func partitions(of value: borrowing Cell) throws -> (any PartitionView)? {
     if let table = value.table { return try retainedRows(of: table) }
-    read?.note(value, in: session)
+    read?.note(value.store(in: session))
     return try value.segmentedTable.map { try statement?.versions.partitions(of: $0) ?? $0.partitions() }
   }
 

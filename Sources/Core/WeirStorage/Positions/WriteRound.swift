@@ -28,8 +28,10 @@ package protocol RoundJournal: AnyObject, Sendable {
   func recordsReads(of tables: [ObjectIdentifier]) -> Bool
   /// Adds the answer of a read as a note, at the latest when the pipeline writes to one of the tables.
   func add(read: [UInt8], of tables: [ObjectIdentifier], as key: UInt64, to round: Int) throws
-  /// Makes the answers of the earlier reads of a table durable before its first change.
-  func willChange(_ table: AnyObject) throws
+  /// Whether the answer of a read has ever waited for the first write to its table.
+  var hasWaitingReads: Bool { get }
+  /// Adds the answers that have waited for a write to this table. Returns whether there were some.
+  func addTarget(_ table: AnyObject) -> Bool
   /// Whether this run has added rows to the stream table with that sink.
   func hasWritten(toStream sink: AnyObject) -> Bool
 }
@@ -67,6 +69,8 @@ package final class WriteRound: @unchecked Sendable {
   package static let current: TaskLocal<WriteRound> = TaskLocal<WriteRound>(isInherited: true)
   /// A function that waits by reading the clock would fill the journal.
   private static let notesMax: Int = 1 << 16
+  /// So would one that waits by reading a table.
+  private static let readsMax: Int = 1 << 20
 
   package let writer: UInt64
   package let number: Int
@@ -82,6 +86,7 @@ package final class WriteRound: @unchecked Sendable {
   /// Whether a script makes the changes, and so may look at the tables first.
   private let runsScript: Bool
   private let notes: [UInt64: [UInt8]]
+  private let readCount: Atomic<Int> = Atomic(0)
   private let state: Mutex<State> = Mutex(State())
 
   /// - Parameter notes: those of the earlier run.
@@ -138,16 +143,21 @@ package final class WriteRound: @unchecked Sendable {
   /// - Throws: `.io`, `.interrupted`
   package func awaitJournal() throws { try journal?.sync(through: neededEntry) }
 
+  /// Makes a table a target of the pipeline, so that the answers of its reads precede the change on disk.
+  package func willChange(_ table: AnyObject) throws {
+    guard let journal, given == nil || journal.hasWaitingReads else { return }
+    // A given mark names an earlier entry.
+    if journal.addTarget(table), given != nil { try journal.sync(through: journal.lastEntry) }
+  }
+
   /// Returns the mark of the next change of a table. Unless the change is queued, it waits for the journal.
   /// - Parameter rows: those of an append, or the keys of an upsert; nil for any other change.
   package func mark(
     for table: AnyObject, adding rows: @autoclosure () -> [Vector]?, deletes: Bool = false,
     _ durability: Durability = .atCommit
   ) throws -> WriteMark {
-    if durability == .atCommit {
-      try journal?.willChange(table)
-      try awaitJournal()
-    }
+    try willChange(table)
+    if durability == .atCommit { try awaitJournal() }
     if let given { return given.mark }
     hasChanges.store(true, ordering: .relaxed)
     // Such a table has all changes of a finished round, so their order identifies them.
@@ -231,7 +241,7 @@ package final class WriteRound: @unchecked Sendable {
 
   /// Returns the key of the next read of the running step with this hash. The keys that follow it are unused.
   package func nextKey(ofRead hash: UInt64) -> UInt64? {
-    guard given == nil, let journal else { return nil }
+    guard given == nil, let journal, readCount.add(1, ordering: .relaxed).newValue <= Self.readsMax else { return nil }
     let base: UInt64 = journal.stepKey &+ hash &* 0x9E37_79B9_7F4A_7C15
     return base &+ UInt64(countNote(base)) &* 0xD6E8_FEB8_6659_FD93
   }
@@ -244,10 +254,14 @@ package final class WriteRound: @unchecked Sendable {
   }
 
   /// Returns the offset at which a stream table has ended for a read of the earlier run, or notes the present one.
-  package func end(ofStream sink: AnyObject?, at present: Int, as key: UInt64) -> Int {
+  package func end(ofStream store: AnyObject, at present: Int, as key: UInt64) throws -> Int {
     // After a write of this run, the table has no later rows of the earlier run, and its offsets may be others.
-    let isAhead: Bool = notes[key] != nil && sink.map { journal?.hasWritten(toStream: $0) } != true
-    return Int(numbers(key, isKnown: isAhead) { [Int64(present)] }.first ?? 0)
+    if let end = numbers(key)?.first, journal?.hasWritten(toStream: store) != true { return Int(end) }
+    guard let journal, case let tables = [ObjectIdentifier(store)], journal.recordsReads(of: tables) else {
+      return present
+    }
+    try journal.add(read: Self.bytes(of: [Int64(present)]), of: tables, as: key, to: number)
+    return present
   }
 
   package func note(_ key: UInt64) -> [UInt8]? { notes[key] }
@@ -258,20 +272,22 @@ package final class WriteRound: @unchecked Sendable {
   @inline(never)
   package static func noting(_ topic: Topic, _ compute: () throws -> [Int64]) rethrows -> [Int64] {
     guard let round = current.value, let key = round.nextKey(topic) else { return try compute() }
-    return try round.numbers(key, isKnown: true, compute)
+    if let known = round.numbers(key) { return known }
+    let numbers: [Int64] = try compute()
+    round.add(note: bytes(of: numbers), as: key)
+    return numbers
   }
 
-  private func numbers(_ key: UInt64, isKnown: Bool, _ compute: () throws -> [Int64]) rethrows -> [Int64] {
-    if isKnown, let bytes = notes[key] {
-      return bytes.withUnsafeBytes { bytes in
-        (0..<bytes.count / 8).map { Int64(littleEndian: bytes.loadUnaligned(fromByteOffset: 8 * $0, as: Int64.self)) }
-      }
+  private func numbers(_ key: UInt64) -> [Int64]? {
+    notes[key]?.withUnsafeBytes { bytes in
+      (0..<bytes.count / 8).map { Int64(littleEndian: bytes.loadUnaligned(fromByteOffset: 8 * $0, as: Int64.self)) }
     }
-    let numbers: [Int64] = try compute()
+  }
+
+  private static func bytes(of numbers: [Int64]) -> [UInt8] {
     var encoder: ByteEncoder = ByteEncoder()
     for number in numbers { encoder.add(number) }
-    add(note: encoder.bytes, as: key)
-    return numbers
+    return encoder.bytes
   }
 
   package static func noting(_ topic: Topic, number: Int64) -> Int64 {

@@ -28,6 +28,8 @@ package protocol RowReplicator: AnyObject, Sendable {
   /// - Parameter columns: converted to the types of the table.
   /// - Returns: how many rows came in.
   func append(_ columns: [Vector]) throws -> Int
+  /// The object that all replicas of the tables of its group share.
+  var groupIdentity: AnyObject { get }
   /// Removes the table everywhere.
   func drop() throws
   /// Says which column the filters of subscriptions look at.

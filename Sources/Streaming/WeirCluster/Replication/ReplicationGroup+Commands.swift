@@ -193,6 +193,8 @@ final class TableReplicator: RowReplicator {
     (self.group, self.node, self.table) = (group, node, table)
   }
 
+  var groupIdentity: AnyObject { group }
+
   func append(_ columns: [Vector]) throws -> Int {
     let columns = group.isServed ? try withSymbols(columns) : columns
     guard let command = try GroupCommand.append(table: table, columns).marked(for: table, at: self, adding: columns)

@@ -6,6 +6,9 @@ import WeirStorage
 /// The answers of a pipeline's reads of stored tables. Only those of its own targets enter the journal, and the first
 /// write makes a table a target. Until then its answers wait in memory.
 struct JournalReads {
+  /// The memory of an answer besides its bytes.
+  fileprivate static let entryBytes: Int = 256
+
   fileprivate var targets: Set<ObjectIdentifier> = []
   /// The bytes of all answers so far from each other table. Beyond a limit, it is taken for a table of reference data.
   fileprivate var costs: [ObjectIdentifier: Int] = [:]
@@ -26,21 +29,24 @@ extension PipelineJournal {
     state.withLock { tables.contains(where: $0.reads.mayBeTarget) }
   }
 
+  package var hasWaitingReads: Bool { hasHeldReads.load(ordering: .relaxed) }
+
   package func add(read bytes: [UInt8], of tables: [ObjectIdentifier], as key: UInt64, to round: Int) throws {
-    let entry: JournalEntry = JournalEntry(kind: .note, round: round, key: key, bytes: bytes)
+    let cost: Int = bytes.count + JournalReads.entryBytes
     let isLarge: Bool? = state.withLock { own in
       guard tables.contains(where: own.reads.targets.contains) else {
-        for table in tables { own.reads.costs[table, default: 0] += bytes.count + MemoryLayout<JournalEntry>.size }
+        for table in tables { own.reads.costs[table, default: 0] += cost }
+        let entry: JournalEntry = JournalEntry(kind: .note, round: round, key: key, bytes: bytes, reach: own.reach)
         own.reads.waiting.append((tables, entry))
-        own.reads.waiting[own.reads.waiting.count - 1].entry.reach = own.reach
+        hasHeldReads.store(true, ordering: .relaxed)
         return nil
       }
-      own.reads.unsyncedBytes += bytes.count
+      own.reads.unsyncedBytes += cost
       guard own.reads.unsyncedBytes > RecordedRead.bytesMax else { return false }
       own.reads.unsyncedBytes = 0
       return true
     }
-    guard let isLarge else { return hasWaitingReads.store(true, ordering: .relaxed) }
+    guard let isLarge else { return }
     add(note: bytes, as: key, to: round)
     guard isLarge else { return }
     // The wait bounds the memory of the entries, and the checkpoint their files.
@@ -48,18 +54,15 @@ extension PipelineJournal {
     try sync(through: lastEntry)
   }
 
-  package func willChange(_ table: AnyObject) throws {
-    guard hasWaitingReads.load(ordering: .relaxed) else { return }
+  package func addTarget(_ table: AnyObject) -> Bool {
     let key: ObjectIdentifier = ObjectIdentifier(table)
     let entries: [JournalEntry] = state.withLock { own in
-      guard own.reads.costs.removeValue(forKey: key) != nil else { return [] }
-      own.reads.targets.insert(key)
+      guard own.reads.targets.insert(key).inserted else { return [] }
       defer { own.reads.waiting.removeAll { $0.tables.contains(key) } }
       return own.reads.waiting.filter { $0.tables.contains(key) }.map(\.entry)
     }
-    guard !entries.isEmpty else { return }
     for entry in entries { add(note: entry.bytes, as: entry.key, to: entry.round) }
-    try sync(through: lastEntry)
+    return !entries.isEmpty
   }
 
   package func hasWritten(toStream sink: AnyObject) -> Bool {

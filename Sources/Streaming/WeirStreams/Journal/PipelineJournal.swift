@@ -56,8 +56,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   /// Whether the later rounds of a subscription get no marks.
   let isDisabled: Atomic<Bool> = Atomic(false)
   let hasLongFiles: Atomic<Bool> = Atomic(false)
-  /// Whether the answer of a read has ever waited for the first write to its table.
-  let hasWaitingReads: Atomic<Bool> = Atomic(false)
+  let hasHeldReads: Atomic<Bool> = Atomic(false)
   /// Set when the answers of reads have made the files long.
   let wantsCheckpoint: Atomic<Bool> = Atomic(false)
   private let neededEntry: Atomic<Int> = Atomic(0)

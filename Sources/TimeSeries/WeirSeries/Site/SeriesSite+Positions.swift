@@ -23,7 +23,7 @@ extension SeriesSite {
       }
     }
     if let store = changed.flatMap({ found($0)?.store }), let changed, let journal = try journalForWriting() {
-      try round.journal?.willChange(self)
+      try round.willChange(self)
       var mark: WriteMark = try round.mark(for: store, adding: rows.isEmpty ? nil : rows)
       mark.writer = writer(mark.writer, of: changed)
       guard !round.repeats(mark, in: positions.withLock { $0 }) else { return 0 }
@@ -37,7 +37,7 @@ extension SeriesSite {
   func append(
     _ record: SingleRowRecord, row: Int, of store: RowStore, in round: WriteRound, to journal: SeriesJournal
   ) throws {
-    try round.journal?.willChange(self)
+    try round.willChange(self)
     var mark: WriteMark = try round.mark(for: store, adding: store.columns.map { $0.slice(row, 1) })
     mark.writer ^= record.tableKey
     var encoder: ByteEncoder = ByteEncoder()

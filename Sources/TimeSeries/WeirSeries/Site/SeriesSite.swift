@@ -145,7 +145,7 @@ package final class SeriesSite: @unchecked Sendable {
     on scope: SeriesLock.Scope, reads: Bool = true, _ body: () throws -> Value
   ) throws -> Value {
     if !reads, hasHome, let round = WriteRound.ofTask {
-      try round.journal?.willChange(self)
+      try round.willChange(self)
       try round.awaitJournal()
     }
     var hasFeeds = false

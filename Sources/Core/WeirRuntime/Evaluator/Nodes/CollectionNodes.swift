@@ -284,7 +284,11 @@ final class ElementNode: PartNode {
   @inline(never)
   private func read(_ value: borrowing Cell, _ index: borrowing Cell, _ frame: Frame) throws -> Cell {
     do {
-      if frame.recordsReads, let part = try frame.recordingElement(of: value, at: index) { return part }
+      if frame.recordsReads, value.isAnyTable {
+        let slab = ArgumentSlab(count: 1)
+        slab[0] = index.copy()
+        if let part = try frame.recordingPart(of: value, at: slab.cells, count: 1) { return part }
+      }
       guard value.heapKind == .function || index.heapKind == .function || index.heapKind == .code else {
         let element = try Indexing.read(value, index)
         if index.raw.isInteger, value.heapKind == .vector, MissingKey.isNull(element) {
@@ -356,7 +360,9 @@ final class IndexNode: PartNode {
       return Cell(owning: scalar)
     }
     do {
-      if frame.recordsReads, let part = try frame.recordingPart(of: value, at: slab) { return part }
+      if frame.recordsReads, let part = try frame.recordingPart(of: value, at: slab.cells, count: slab.count) {
+        return part
+      }
       return try FunctionCall.subscripted(value, slab.cells, count: slab.count, session: frame.session)
     } catch { throw placed(error) }
   }
@@ -408,11 +414,6 @@ final class MemberNode: PartNode {
   private func member(of value: borrowing Cell, _ frame: Frame) throws -> Cell {
     do {
       if let instance = value.instance { return try instance.member(name) }
-      if frame.recordsReads, value.isStoredTable(withColumn: name),
-        let column = try frame.recordingElement(of: value, at: .string(name))
-      {
-        return column
-      }
       if let member = try Indexing.member(value, name) {
         if value.heapKind == .dictionary, MissingKey.isNull(member) {
           try MissingKey.check(.string(name), in: value, isConstant: true, isOperand: isOperand, at: span, frame)

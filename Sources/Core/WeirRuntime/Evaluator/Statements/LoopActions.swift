@@ -145,7 +145,11 @@ final class ForAction: Action {
     guard let range else {
       let value = try source.eval(frame)
       guard others.isEmpty else { return try entries(value, frame) }
-      do { return try members(value) } catch { throw source.placed(error) }
+      do {
+        guard frame.recordsReads, value.heapKind == .table, let earlier = try frame.session.earlierCopy(of: value)
+        else { return try members(value) }
+        return try members(earlier)
+      } catch { throw source.placed(error) }
     }
     let first = try range.first.eval(frame)
     let last = try range.last.eval(frame)
