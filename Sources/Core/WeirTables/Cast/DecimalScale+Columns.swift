@@ -40,7 +40,7 @@ extension DecimalScale {
       return try rescaled(vector, to: type, scale: scale, rounding: truncates ? WEIR_TRUNCATE : WEIR_NEAREST)
     }
     // A DOUBLE that does not fit a CHAR gives null, and an integer would wrap around.
-    if type == .char { return try cast(vector, to: .int, scale: 0)?.castNumbers(to: .double)?.castNumbers(to: .char) }
+    if type == .char { return try vector.cast(to: .int).cast(to: .double).cast(to: .char) as? FixedVector }
     guard type.isNumeric else { return nil }
     if type.category == .integral { return try rescaled(vector, to: type, scale: 0, onOverflow: WEIR_GIVE_NULL) }
     let result = try FixedVector(.double, count: vector.count)
