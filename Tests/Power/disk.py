@@ -3,6 +3,7 @@
 lost       nothing
 killed     everything
 names      all changes of directories, but no bytes
+bytes      all bytes, but no changes of directories
 zeros      all changes of directories and sizes, but no bytes
 pages      directory changes up to any one; each 4 KiB of a file, and its size, from any moment since its sync
 reordered  any subset of the directory changes, and sectors of 512 bytes
@@ -22,7 +23,7 @@ from recording import Event
 Tree = dict[str, bytes | None]
 """Paths with their contents; None is a directory."""
 
-MODES = ["lost", "killed", "names", "zeros", "pages", "pages", "reordered", "reordered"]
+MODES = ["lost", "killed", "names", "bytes", "zeros", "pages", "pages", "reordered", "reordered"]
 
 
 class Change(NamedTuple):
@@ -132,6 +133,7 @@ class Disk:
         unsynced = sorted(self.unsynced_changes)
         lost = {
             "lost": set(unsynced),
+            "bytes": set(unsynced),
             "pages": set(unsynced[rng.randint(0, len(unsynced)) :]),
             "reordered": {index for index in unsynced if rng.random() < 0.5},
         }.get(mode, set())
@@ -155,7 +157,7 @@ class Disk:
         if mode in ("lost", "names") or not writes:
             return synced
         newest = written(synced, writes)
-        if mode == "killed":
+        if mode in ("killed", "bytes"):
             return newest
         if mode == "zeros":
             return synced.ljust(len(newest), b"\0")

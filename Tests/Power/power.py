@@ -1,6 +1,6 @@
 """Cuts the power under `weir serve`, and checks that the home opens with all that the manual calls durable.
 
-    python3 Tests/Power/power.py BINARY [WORKLOAD ...] [--seconds 300] [--seed N] [--keep DIR]
+    python3 Tests/Power/power.py BINARY [WORKLOAD ...] [--seconds 300] [--seed N] [--mode NAME] [--keep DIR]
 
 A preloaded library records the writes, syncs and directory changes of a workload. From a prefix of that record,
 `disk.py` builds a state that a power failure may leave, and `trial.py` checks it. States are tried in random order
@@ -41,6 +41,7 @@ WORKLOADS: dict[str, Workload] = {
     "stream-default": tables.stream("compress=true"),
     "stream-unsynced": tables.stream("asynWrite=false, flushMode=0"),
     "stream-async": tables.asynchronous_stream(),
+    "first-copy": tables.first_copy(),
     "snapshots": tables.snapshots(),
     "writers": tables.writers(),
     "series": series.series(series.SYNCED),
@@ -66,10 +67,10 @@ WORKLOADS: dict[str, Workload] = {
 }
 
 
-def try_workload(name: str, trial: Trial, end: float, keep: Path | None) -> int:
+def try_workload(name: str, trial: Trial, end: float, options: argparse.Namespace) -> int:
     """Tries states in random order until the time is over, and gives the number of wrong ones."""
     moments = trial.moments()
-    plan = [(moment, mode) for moment in moments for mode in MODES]
+    plan = [(moment, mode) for moment in moments for mode in options.mode or MODES]
     trial.rng.shuffle(plan)
     seen: set[tuple[bytes, tuple[int, ...]]] = set()
     kinds: Counter[str] = Counter()
@@ -88,8 +89,8 @@ def try_workload(name: str, trial: Trial, end: float, keep: Path | None) -> int:
             kinds[kind := re.sub(r"\d+", "", text)[:70]] += 1
             if kinds[kind] == 1:
                 print(f"  {name}, {mode}, after the steps {moment.acknowledged}, durable {moment.durable}: {text}")
-                if keep:
-                    build(tree, keep / f"{name}-{len(kinds)}")
+                if options.keep:
+                    build(tree, options.keep / f"{name}-{len(kinds)}")
     print(f"{name}: {len(moments)} moments, {len(seen)} states, {kinds.total()} wrong", flush=True)
     return kinds.total()
 
@@ -101,6 +102,7 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=300)
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     parser.add_argument("--keep", type=Path)
+    parser.add_argument("--mode", action="append", choices=MODES, help="only this kind of failure")
     options = parser.parse_args()
     binary = os.path.abspath(shutil.which(options.binary) or sys.exit(f"{options.binary} is no program"))
     names, wrong, end = options.workloads or list(WORKLOADS), 0, time.monotonic() + options.seconds
@@ -112,7 +114,7 @@ def main() -> int:
             own_end = time.monotonic() + (end - time.monotonic()) * share
             try:
                 trial = Trial(binary, Path(top).resolve() / "disk", WORKLOADS[name], random.Random(options.seed))
-                wrong += try_workload(name, trial, own_end, options.keep)
+                wrong += try_workload(name, trial, own_end, options)
             except Wrong as failure:
                 print(f"{name} fails without a power failure: {failure}")
                 wrong += 1

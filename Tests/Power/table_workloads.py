@@ -154,6 +154,14 @@ def stream(options: str) -> Workload:
     )
 
 
+def first_copy() -> Workload:
+    """The first write to the table replaces its manifest. A restart that skips that write has to sync the name."""
+    workload = stream("compress=true")
+    workload.steps = ['st.tableInsert(1, "a"); flushStreaming(); 0']
+    workload.second_failures = ("bytes",)
+    return workload
+
+
 def asynchronous_stream() -> Workload:
     """The stored offset may be ahead of the rows on disk. A new row has to reach the subscriber all the same."""
     workload = stream("asynWrite=true")

@@ -115,7 +115,7 @@ class Trial:
             raise Wrong(f"the home opens, but `weir verify` says: {(verified.stdout + verified.stderr).strip()[:300]}")
         for event in events_of(server.trace):
             disk.apply(event)
-        build(disk.crash(self.rng.choice(["lost", "pages"]), self.rng), self.root)
+        build(disk.crash(self.rng.choice(workload.second_failures), self.rng), self.root)
         try:
             with Server(self.binary, self.root, workload) as server:
                 after = server.read([*workload.queries, workload.written])

@@ -30,6 +30,8 @@ class Workload:
     """Runs before the steps. The power does not fail meanwhile, but what it leaves unsynced can be lost later."""
     is_lazy: bool = False
     """Only `Durable` steps promise something."""
+    second_failures: tuple[str, ...] = ("lost", "pages", "bytes")
+    """The kinds of the power failure that follows the restart."""
     is_one_history: bool = True
     """All queries answer for the same step."""
     writers: int = 1

@@ -44,7 +44,7 @@ extension DatabaseTable {
     guard let round = WriteRound.ofTask else { return try holdingColumns(body) }
     round.journal?.noteTarget(StoredTarget(database, table: number))
     let mark: WriteMark = try round.mark(for: self, adding: rows, deletes: deletes)
-    guard !round.repeats(mark, in: current.positions) else { return }
+    guard !round.repeats(mark, in: try durablePositions()) else { return }
     // A function in an `update` may write to other tables.
     try WriteRound.acting(in: round.given == nil ? round : nil) {
       do {

@@ -103,7 +103,7 @@ extension DatabaseTable {
     // A replay skips the appends that follow, so it has to skip this too.
     let round: WriteRound? = WriteRound.ofTask
     let mark: WriteMark? = try round?.mark(for: self, adding: nil)
-    if let round, let mark, round.repeats(mark, in: current.positions) { return }
+    if let round, let mark, round.repeats(mark, in: try durablePositions()) { return }
     func empty(_ version: inout DatabaseTableVersion) {
       version.partitions = PartitionMap()
       if let mark { version.positions.add(mark) }

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirLog
 import WeirTables
 
 /// The mark of the write that a task is making to a table of a database.
@@ -30,5 +31,11 @@ final class MarkedWrite: Sendable {
 }
 
 extension DatabaseTable: PositionedTable {
-  package func position(of writer: UInt64) -> WritePosition? { current.positions[writer] }
+  package func position(of writer: UInt64) throws -> WritePosition? { try durablePositions()[writer] }
+
+  /// A killed process may not have synced the name of its last manifest. A writer that skips a change relies on it.
+  func durablePositions() throws -> WritePositions {
+    if !database.isReadOnly, !database.isDropped { try onDisk { try database.prepareForWriting() } }
+    return current.positions
+  }
 }
