@@ -120,7 +120,7 @@ TARGETS = {
 }
 SPECIAL_TARGETS = {
     "queued": (TARGETS["stream"][0].replace(", asynWrite=false", ""), "objByName(`kept)"),
-    "short": (TARGETS["stream"][0].replace("asynWrite=false", "preCache=1"), "objByName(`kept)"),
+    "short": (TARGETS["stream"][0].replace("asynWrite=false", "asynWrite=false, preCache=1"), "objByName(`kept)"),
     "keyed": (TARGETS["stream"][0].replace("streamTable(", "keyedStreamTable(`k, "), "objByName(`kept)"),
 }
 SECOND = """enableTableShareAndPersistence(streamTable(1:0, `k`v, [INT, LONG]), `copies)
