@@ -213,7 +213,12 @@ package final class DerivedTable {
       let agrees = { (column: Int) in
         column < types.count && types[column] == first[column].type && !types[column].isDecimal
       }
-      return try table.result(implied: implied.filter { $0.columns.allSatisfy(agrees) }, items: nil)
+      // Any row of the branch may widen a column of numbers or times, also one that the conditions leave out.
+      let keepsTypes: Bool = first.indices.allSatisfy { column in
+        let type: ElementType = first[column].type
+        return agrees(column) || type == .double || !(type.isNumeric || type.isDecimal || type.isTemporal)
+      }
+      return try table.result(implied: implied.filter { keepsTypes && $0.columns.allSatisfy(agrees) }, items: nil)
     case .rows(let rows): return try rows.table().snapshot
     case .unread, .segments, .join: preconditionFailure("a query is none of these")
     }
