@@ -52,3 +52,23 @@ def test_each_row_counts_once(seed: int) -> None:
         assert lead("size(copies) join size(doubles)") == [count, 2 * count], weir.script
         assert lead("exec v from totals") == list(range(1, count + 1)), weir.script
         assert "are lost" not in weir.notices()
+
+
+def test_a_new_leader_gets_the_answer_of_a_read() -> None:
+    handler = """def counting(rows) {
+      n = exec count(*) from objByName(`doubles)
+      objByName(`doubles).append!(rows); sleep(2000); objByName(`copies).append!(table([long(n)] as v))
+    }
+    topic = subscribeTable(, `ticks, `count, 0, counting, true, reconnect=true, raftGroup=2)
+    ticks.append!(table(5l 6l as v))"""
+    sizes = 'runScriptOnNode(getStreamingLeader(2), "[size(doubles), size(copies)]")'
+    with Process() as weir:
+        answers = weir.run(
+            f"cluster = createSimCluster(3, {SETTINGS}, seed=1); advanceSimTime(5s); node = getStreamingLeader(2)",
+            f"runScriptOnNode(node, {json.dumps(TABLES)}); runScriptOnNode(node, {json.dumps(handler)})",
+            f"advanceSimTime(500ms); {sizes}",
+            f"crashDataNode(node); advanceSimTime(20s); {sizes}",
+            'runScriptOnNode(getStreamingLeader(2), "exec v from copies")',
+        )
+        assert [answer.error for answer in answers] == [None] * 5
+        assert [answer.data for answer in answers[2:]] == [[2, 0], [2, 1], [0]]

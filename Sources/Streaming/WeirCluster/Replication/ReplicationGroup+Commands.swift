@@ -1,5 +1,6 @@
 import WeirRaft
 import WeirRuntime
+import WeirStorage
 import WeirStreams
 import WeirTables
 
@@ -197,6 +198,7 @@ final class TableReplicator: RowReplicator {
 
   func append(_ columns: [Vector]) throws -> Int {
     let columns = group.isServed ? try withSymbols(columns) : columns
+    try WriteRound.ofTask?.willChange(groupIdentity)
     guard let command = try GroupCommand.append(table: table, columns).marked(for: table, at: self, adding: columns)
     else { return 0 }
     let result: CommandResult =
