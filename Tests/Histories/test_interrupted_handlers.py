@@ -97,6 +97,7 @@ local = select * from rows; local.append!(t); both = unionAll(rows, t)
 add(t, rows.k, rows.v); add(second(), 0..2, [n, size(local), size(both)])"""
 HANDLERS["first count"] = "n = exec count(*) from t; add(t, rows.k, rows.v); add(second(), [0], [n])"
 HANDLERS["new keys"] = """for (x in rows.k % 3 + 1) { n = tableInsert(t, x, 1); pause(); add(second(), [x], [n]) }"""
+HANDLERS["new keys by name"] = HANDLERS["new keys"].replace("tableInsert(t,", 'tableInsert("kept",')
 FIRST = "table([0] as k, [0l] as v)"
 # The statement that creates or opens each target, and the expression that finds it.
 TARGETS = {
@@ -205,7 +206,8 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     ("handler", "target"),
     [("indices", "stream"), ("indices", "queued"), ("new keys", "keyed")]
     + [("mask", "stream"), ("all rows", "stream"), ("all rows", "mvcc")]
-    + [("matched delete", "mvcc"), ("matched delete", "dfs"), ("ids kept in a variable", "queued")],
+    + [("matched delete", "mvcc"), ("matched delete", "dfs"), ("ids kept in a variable", "queued")]
+    + [("new keys by name", "keyed")],
 )
 def test_the_reads_of_each_kind_of_table(handler: str, target: str) -> None:
     expected, pause_count = play(handler, target, "graph", None)

@@ -20,7 +20,7 @@ extension StandardCatalog {
         else {
           throw KernelError(.name, "tableInsert: there is no table `\(name)`")
         }
-        return .int(try insert(call, into: named))
+        return .int(try call.withFirst(named) { try $0.countingNewRows { try insert($0, into: $0[0]) } })
       }.onRows(.moving).takingParts(1),
       Builtin("schema(table)") { call in
         if let partitioned = call[0].partitionedTable { return .dictionary(try partitionedSchema(partitioned)) }
