@@ -40,7 +40,9 @@ extension StandardCatalog {
   private static func key(_ name: String) -> Builtin {
     Builtin("\(name)(args...)") { call in
       let columns = try (0..<call.count).map { try call.vectorOrScalar($0) }
-      if let index = columns.firstIndex(where: \.hasLists) { throw call.expected(index, "scalars or vectors of scalars") }
+      if let index = columns.firstIndex(where: \.hasLists) {
+        throw call.expected(index, "scalars or vectors of scalars")
+      }
       guard let rows = Vector.commonCount(columns.map(\.count)) else {
         let counts = columns.map { String($0.count) }.joined(separator: ", ")
         throw KernelError.shape("\(call.name): the arguments differ in length: \(counts)")

@@ -55,7 +55,8 @@ enum LiteralOperators {
         return nil
       }
       let isEqual =
-        number.isNull ? text.isEmpty : numbers.type == .bool && ScalarParser.spells(text, number == 0 ? "false" : "true")
+        number.isNull
+        ? text.isEmpty : numbers.type == .bool && ScalarParser.spells(text, number == 0 ? "false" : "true")
       result.pointer(Int8.self)[row] = isEqual == (operation == .equal) ? 1 : 0
     }
     return result
