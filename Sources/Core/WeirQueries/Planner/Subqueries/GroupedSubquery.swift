@@ -69,10 +69,12 @@ final class GroupedSubquery {
       none.count == 1
     else { return nil }
     keys = columns.dropLast()
-    empty = EmbeddedValue(none.cell(at: 0))
     // A query by itself counts the rows of a table on disk as LONG.
     let found = columns[keys.count]
     values = try found.type == .long && none.type == .int ? found.cast(to: .int) : found
+    // The layout of a union has the types of its first query, which a later one may widen.
+    let isWidened: Bool = none.isNull(at: 0) && values.type != .void
+    empty = EmbeddedValue(try (isWidened ? values.gather([-1]) : none).cell(at: 0))
   }
 
   /// The answer for each group of a run; nil when equal keys are not those that `=` finds.
