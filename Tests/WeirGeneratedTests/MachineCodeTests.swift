@@ -54,6 +54,18 @@ import Testing
       "v = 1..9; s = 0; for (i in 0:60) { k = i % 9; s += v[k]; if (i % 7 == 6) k += i / 9; v[k] = v[k] + 1 }",
       // The address of the elements is in a register while they move, and while other registers are lost in a call.
       "a = [1.0]; b = [2.0]; for (i in 0:3000) { a.append!(a[i] + b[i]); b.append!(exp(-b[i])); a[i] = b[i + 1] }",
+      // Appends in place alternate with copies, removals and a change of the type, and one vector has two names.
+      "a = [1]; s = 0; for (i in 0:900) { a.append!(i); if (i % 97 == 0) c = a; if (i % 89 == 0) a.pop!(); s += size(a) }",
+      "a = [1b]; b = [2020.01.01]; for (i in 0:900) { a.append!(i % 3 == 0); b.append!(b[i] + 1); c = a[size(a) - 1] }",
+      "a = [1]; for (i in 0:900) { if (i == 500) a = [0.5]; a.append!(i); a[0] = size(a) }",
+      "a = [1]; &b = a; for (i in 0:900) { a.append!(size(b)); b.append!(size(a)) }",
+      "v = 1..900; w = v[0:450]; for (i in 0:900) w.append!(-i); for (x in v) v.append!(x)",
+      // Ranges are empty, descend, have a null, and end at the greatest LONG.
+      "s = 0l; for (i in 0:40) { for (j in (i % 7)..3) s = s * 3 % 997 + j; for (j in 3:(i % 5)) s = s * 5 % 997 + j }",
+      "v = take(1 2 3, 40) <- [int()]; s = 0; for (i in 0:41) { for (j in 0:v[i]) s += j }",
+      "m = 9223372036854775807l; s = 0l; for (i in 0:40) { for (j in (m - i % 3)..m) s += m - j }",
+      // A constant leaves a result unchecked only if that cannot become null.
+      "v = take(-1.797693134862315e308 2 NULL, 60); s = v + 0; for (i in 0:60) s[i] = (v[i] * 0.5 + 1.0) * 2.5 + -1.0",
       // A range changes its type, and `break` ends ranges and vectors.
       "s = 0; for (i in 0:40) { if (i % 3 == 0) n = 5l else n = 5; for (j in 0:n) { s = j * 999999999; t = s + 1 } }",
       "v = 1..9; s = 0; for (i in 0:40) { for (j in 0:9) { if (j > i % 9) break; for (x in v) { s += x; break } } }",

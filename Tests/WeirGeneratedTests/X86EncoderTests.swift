@@ -41,6 +41,7 @@ struct X86EncoderTests {
       let names: [X86Encoder.WideForm: String] = [
         .add: "vaddpd", .subtract: "vsubpd", .multiply: "vmulpd", .divide: "vdivpd", .minimum: "vminpd",
         .maximum: "vmaxpd", .andBits: "vandpd", .maximumBytes: "vpmaxub", .compareNotGreater: "vcmpngt_uqpd",
+        .xorBits: "vxorpd",
       ]
       if let name = names[form] {
         code.emit(wide: form, .xmm9, left: .xmm3, .register(.xmm12))

@@ -16,8 +16,10 @@ extension RawCell {
   @inline(__always) var integer: Int64 { Int64(bitPattern: bits) }
 
   /// A BOOL, integer or float as a DOUBLE, null as null; nil for other values, which include decimals.
+  @inline(__always)
   var number: Double? {
     if isFloating { return Double(bitPattern: bits) }
+    if let wholeNumber { return Double(wholeNumber) }
     guard tag >= Cell.boolTag, tag <= Cell.longTag else { return nil }
     return isNullScalar ? .null : Double(integer)
   }

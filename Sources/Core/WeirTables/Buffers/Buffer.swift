@@ -30,6 +30,8 @@ package final class Buffer: @unchecked Sendable {
     @inline(__always) set { filled.store(newValue, ordering: .relaxed) }
   }
 
+  var usedAddress: UnsafeMutableRawPointer { withUnsafePointer(to: filled) { UnsafeMutableRawPointer(mutating: $0) } }
+
   /// - Parameter grows: whether more elements are going to come.
   /// - Throws: `.memory` when the machine cannot hold `byteCapacity` bytes.
   package init(byteCapacity: Int, grows: Bool = false) throws {

@@ -203,14 +203,22 @@ package final class FixedVector: Vector, @unchecked Sendable {
     store(converted, at: try extend(1))
   }
 
+  @inline(__always)
+  private var fillsOwnBuffer: Bool { raw == buffer.base && buffer.used == count && isKnownUniquelyReferenced(&buffer) }
+
+  /// For machine code that appends: the most elements that fit, and the addresses of `count` and `Buffer.used`, which it
+  /// has to raise. They hold until the vector is changed or copied in another way.
+  package var roomInPlace: (capacity: Int, count: UnsafeMutableRawPointer?, used: UnsafeMutableRawPointer?)? {
+    guard fillsOwnBuffer else { return nil }
+    return (capacity, withUnsafeMutablePointer(to: &count) { UnsafeMutableRawPointer($0) }, buffer.usedAddress)
+  }
+
   /// Adds a scalar in place.
   /// - Returns: false when nothing was added, because the scalar is of another type.
   @inline(__always)
   final func append(scalar: RawCell) throws -> Bool {
     guard scalar.tag == scalarTag else { return false }
-    if (count &+ 1) &* storage.width <= buffer.byteCapacity, raw == buffer.base, buffer.used == count,
-      isKnownUniquelyReferenced(&buffer)
-    {
+    if (count &+ 1) &* storage.width <= buffer.byteCapacity, fillsOwnBuffer {
       count &+= 1
       buffer.used = count
     } else {

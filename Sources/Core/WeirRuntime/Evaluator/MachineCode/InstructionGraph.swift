@@ -22,7 +22,7 @@ final class InstructionGraph {
 
   /// An address that the code would otherwise load for each use.
   struct Pointer {
-    /// A cursor or the `ExecutionState`; with `tag`, the cell whose elements the pointer points to.
+    /// A cursor; with `tag`, the cell whose elements the pointer points to.
     let address: UnsafeRawPointer
     /// The tag of the elements, or `noFastPath`.
     let tag: UInt64
@@ -87,6 +87,8 @@ final class InstructionGraph {
   private var spareRegisters: [Register] = variableRegisters + temporaryRegisters
   /// The variables that are read by more than moves, stores and tests for null.
   private(set) var operatorInputs: [TypedInstruction.Words] = []
+  /// The interpreted instructions that a turn of the innermost loops saves.
+  private(set) var gainPerTurn: Int = 0
   /// The index of each node by its address.
   private var indices: [Int: Int] = [:]
 
@@ -205,7 +207,6 @@ final class InstructionGraph {
       let weight: Int = 1 << (3 * min(program.graph.depths[Int(node.address.pointee.index)], 8))
       let instruction: TypedInstruction = node.address.pointee
       if node.beginsTurn {
-        count(instruction.left, tag: noFastPath, weight)
         count(instruction.subject, tag: noFastPath, weight)
       } else if [.load8, .load32, .load64, .loadFloat, .store8, .store32, .store64].contains(node.opcode) {
         count(node.viewed?.cell, tag: instruction.tag, weight)
@@ -279,5 +280,10 @@ final class InstructionGraph {
         if !successor.beginsTurn { queue.append(successor) }
       }
     }
+    func depth(_ node: Node) -> Int { program.graph.depths[Int(node.address.pointee.index)] }
+    let reached: [Node] = nodes.filter { $0.beginsTurn && $0.distance != .max }
+    let deepest: Int? = reached.map(depth).max()
+    let gains: [Int] = reached.filter { depth($0) == deepest }.map(\.distance)
+    gainPerTurn = gains.reduce(0, +) / max(gains.count, 1)
   }
 }

@@ -71,7 +71,7 @@ extension LoopTranslator {
       let sign: UInt64 = 1 << 63
       load(.xmm1, constant(~sign))
       code.emit(.andBits, target, .register(.xmm1))
-      giveChecked(target, to: node)
+      give(target, to: node, isOrdinary: true)
     case .squareRoot:
       let target: Register = loadChecked(node)
       code.emit(.rootDouble, target, .register(target))
@@ -133,10 +133,20 @@ extension LoopTranslator {
     let target: Register = workRegister(of: node)
     load(target, location(of: node.left.unsafelyUnwrapped))
     code.emit(form, target, location(of: node.right.unsafelyUnwrapped))
-    guard node.isArithmetic else { return give(target, to: node, isOrdinary: true) }
+    guard node.isArithmetic, !staysOrdinary(node) else { return give(target, to: node, isOrdinary: true) }
     // No quotient by zero is finite.
     guard node.isIntermediate, !isDivision else { return giveChecked(target, to: node, isFinite: isDivision) }
     give(target, to: node)
+  }
+
+  /// Whether a constant moves an ordinary number up or towards zero, and so away from null.
+  private func staysOrdinary(_ node: Node) -> Bool {
+    guard let left = node.left, let right = node.right, isOrdinary(left), isOrdinary(right) else { return false }
+    return [left, right].contains { operand in
+      guard operand.kind == .constant else { return false }
+      let number: Double = operand.cell.pointee.double
+      return node.opcode == .addDoubles ? number >= 0 : node.opcode == .multiplyDoubles && number > 0 && number <= 1
+    }
   }
 
   /// The operators of the general instruction that the processor has too.
@@ -162,7 +172,7 @@ extension LoopTranslator {
       }
       let target: Register = loadChecked(node)
       code.emit(.multiplyDouble, target, .register(target))
-      giveChecked(target, to: node)
+      give(target, to: node, isOrdinary: true)
     default: return false
     }
     return true

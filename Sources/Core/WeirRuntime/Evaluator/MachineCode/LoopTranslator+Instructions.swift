@@ -1,12 +1,13 @@
 import WeirTables
 
-// The ordinary paths of moves, turns and elements.
+// The ordinary paths of moves and elements.
 extension LoopTranslator {
   /// - Returns: false, with nothing emitted, when the instruction has to call its handler.
   func emitOrdinaryPath(of node: Node) -> Bool {
     switch node.opcode {
     case .turn: emitCountingTurn(node)
     case .nextNumber, .nextElement: return emitNext(node)
+    case .beginRange: emitBeginRange(node)
     case .endCursor:
       // A range has nothing to release.
       load(.rax, constant(noFastPath))
@@ -14,6 +15,7 @@ extension LoopTranslator {
       leave(node, if: .equal)
     case .locate: return emitLocate(node)
     case .load8, .load32, .load64, .loadFloat, .store8, .store32, .store64, .size: return emitAccess(node)
+    case .append: return emitAppend(node)
     case .checkTag:
       code.emit(.compareWith, memory(of: node.left.unsafelyUnwrapped, offset: 0), Int32(node.address.pointee.tag))
       fail(node, if: .notEqual)
@@ -27,66 +29,9 @@ extension LoopTranslator {
   }
 
   /// - Returns: the condition that holds when the variable has an object, which an assignment has to release.
-  private func compareWithObjects(_ variable: Operand) -> Condition {
+  func compareWithObjects(_ variable: Operand) -> Condition {
     code.emit(.compare8WithByte, memory(of: variable, offset: 0), Int32(Cell.firstHeapTag))
     return .aboveOrEqual
-  }
-
-  // MARK: Turns
-
-  /// Does what `ExecutionState.countQuietTurn` does.
-  private func emitCountingTurn(_ node: Node) {
-    let base: Register = pointer(state, or: .r11)
-    let count: Location = .memory(base, Int32(ExecutionState.turnCountOffset))
-    code.emit(.load32, .rax, count)
-    code.emit(.increase, .register(.rax), 1)
-    code.emit(.test32, .register(.rax), Int32(ExecutionState.turnsPerRest - 1))
-    fail(node, if: .equal)
-    code.emit(.load, .rcx, .memory(base, Int32(ExecutionState.attentionOffset)))
-    code.emit(.compare8WithByte, .memory(.rcx, 0), 0)
-    fail(node, if: .notEqual)
-    code.emit(.store32, .rax, count)
-  }
-
-  static func offset(of field: PartialKeyPath<LoopCursor>) -> Int32 {
-    Int32(MemoryLayout<LoopCursor>.offset(of: field).unsafelyUnwrapped)
-  }
-
-  private func emitNext(_ node: Node) -> Bool {
-    let cursor: UnsafeMutablePointer<LoopCursor> = node.address.cursor
-    let variable: Operand = node.result.unsafelyUnwrapped
-    let isRange: Bool = node.opcode == .nextNumber
-    let storage: Storage? = ElementType(rawValue: UInt8(truncatingIfNeeded: variable.tag))?.storage
-    guard isRange || storage == .int8 || storage == .int32 || storage == .int64 || storage == .double else {
-      return false
-    }
-    let vector: TypedInstruction.Words = .init(mutating: cursor.pointer(to: \.vector).unsafelyUnwrapped)
-    let base: Register = pointer(cursor, or: .rdx)
-    func field(_ path: PartialKeyPath<LoopCursor>) -> Location { .memory(base, Self.offset(of: path)) }
-    code.emit(.compareWithByte, field(\.remaining), 0)
-    code.emitJump(to: label(at: node.address + 1), if: .equal)
-    let range: CheckedFact = CheckedFact(kind: .range, reach: .loop, cell: cursor, tag: variable.tag)
-    if isRange, !knows(range) {
-      code.emit(.compareWith, field(\.tag), Int32(variable.tag))
-      fail(node, if: .notEqual)
-      learn(range)
-    } else if !isRange {
-      code.emit(.load, .rax, field(\.position))
-      code.emit(.compare, .rax, view(of: vector, tag: variable.tag, \.readableCount))
-      fail(node, if: .aboveOrEqual)
-    }
-    if !variable.keepsTag { fail(node, if: compareWithObjects(variable)) }
-    emitCountingTurn(node)
-    // No check follows, so the register of the variable may change.
-    let value: Register = variable.register ?? (variable.isFloating ? .xmm0 : .rax)
-    code.emit(.load, isRange ? value : .rax, field(\.position))
-    code.emit(.load, .rcx, field(\.step))
-    code.emit(.addTo, .rcx, field(\.position))
-    code.emit(.increase, field(\.remaining), -1)
-    if !isRange { loadElement(value, of: vector, tag: variable.tag, at: .rax) }
-    // The ends of a range are not null, so no number between them is.
-    give(value, to: node, isOrdinary: isRange)
-    return true
   }
 
   // MARK: Elements
@@ -98,7 +43,7 @@ extension LoopTranslator {
     return (.element(base, index: index, shift: UInt8(width.trailingZeroBitCount)), width)
   }
 
-  private func loadElement(_ target: Register, of cell: TypedInstruction.Words, tag: UInt64, at index: Register) {
+  func loadElement(_ target: Register, of cell: TypedInstruction.Words, tag: UInt64, at index: Register) {
     let (source, width) = element(of: cell, tag: tag, at: index)
     if width == 8 { return load(target, source) }
     guard target.isFloating else { return code.emit(width == 1 ? .signExtend8 : .signExtend32, target, source) }
@@ -133,10 +78,40 @@ extension LoopTranslator {
       if node.opcode == .loadFloat { giveFloat(target, to: node) } else { give(target, to: node) }
       return true
     }
-    let value: Operand = node.left.unsafelyUnwrapped
+    storeElement(node.left.unsafelyUnwrapped, in: cell, tag: tag, at: index)
+    return true
+  }
+
+  private func storeElement(_ value: Operand, in cell: TypedInstruction.Words, tag: UInt64, at index: Register) {
     let source: Register = register(of: value, or: value.isFloating ? .xmm0 : .rax)
     let (target, width) = element(of: cell, tag: tag, at: index)
     code.emit(source.isFloating ? .storeDouble : width == 8 ? .store : width == 4 ? .store32 : .store8, source, target)
+  }
+
+  /// Whether a register holds an element of this tag as a vector stores it.
+  static func isStoredAsHeld(_ tag: UInt64) -> Bool {
+    let storage: Storage? = ElementType(rawValue: UInt8(truncatingIfNeeded: tag))?.storage
+    return storage == .int8 || storage == .int32 || storage == .int64 || storage == .double
+  }
+
+  /// The handler is called when the vector has to grow.
+  private func emitAppend(_ node: Node) -> Bool {
+    guard let cell = node.viewed?.cell, let value = node.left, RawCell(tag: value.tag, bits: 0).isPlain,
+      Self.isStoredAsHeld(value.tag)
+    else { return false }
+    func field(_ path: PartialKeyPath<ElementView>) -> Location { view(of: cell, tag: value.tag, path) }
+    emitCall(of: node) { call in
+      code.emit(.load, .rcx, field(\.length))
+      code.emit(.compare, .rcx, field(\.capacity))
+      code.emitJump(to: call, if: .aboveOrEqual)
+      storeElement(value, in: cell, tag: value.tag, at: .rcx)
+      code.emit(.increase, .register(.rcx), 1)
+      for count in [field(\.length), field(\.readableCount), field(\.writableCount)] { code.emit(.store, .rcx, count) }
+      for address in [field(\.countAddress), field(\.usedAddress)] {
+        code.emit(.load, .rdx, address)
+        code.emit(.store, .rcx, .memory(.rdx, 0))
+      }
+    }
     return true
   }
 

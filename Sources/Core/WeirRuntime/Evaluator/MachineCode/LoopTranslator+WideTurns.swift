@@ -18,7 +18,6 @@ extension LoopTranslator {
       code.emit(wide: .broadcast, register, source ?? constant(~0 >> 1))
     }
     code.emit(wide: .broadcast, .xmm15, .register(.xmm15))
-    code.emit(wide: .broadcast, .xmm14, constant(0))
     code.bind(again)
     emitFormula(of: turn)
     code.emit(wide: .compareNotGreater, .xmm13, left: .xmm14, .register(.xmm15))
@@ -51,8 +50,6 @@ extension LoopTranslator {
   @_optimize(size)
   private func emitConditions(of turn: WideTurn, _ head: Node, failure: Int) {
     func require(_ condition: Condition) { code.emitJump(to: failure, if: condition.inverted) }
-    code.emit(.compareWithByte, field(\.remaining, of: head), WideTurn.width)
-    require(.aboveOrEqual)
     code.emit(.compareWithByte, field(\.step, of: head), 1)
     require(.equal)
     code.emit(.compareWith, field(\.tag, of: head), Int32(head.result.unsafelyUnwrapped.tag))
@@ -66,11 +63,13 @@ extension LoopTranslator {
     code.emit(.load32, .r11, .memory(base, Int32(ExecutionState.turnCountOffset)))
     code.emit(.xor, .r11, constant(~0))
     code.emit(.and, .r11, constant(UInt64(ExecutionState.turnsPerRest - 1)))
-    code.emit(.compare, .r11, field(\.remaining, of: head))
-    code.emit(.loadIfGreater, .r11, field(\.remaining, of: head))
+    code.emit(.load, .rcx, field(\.position, of: head))
+    code.emit(.load, .rax, field(\.limit, of: head))
+    code.emit(.subtract, .rax, .register(.rcx))
+    code.emit(.compare, .r11, .register(.rax))
+    code.emit(.loadIfGreater, .r11, .register(.rax))
     code.emit(.and, .r11, constant(~UInt64(WideTurn.width - 1)))
     require(.greater)
-    code.emit(.load, .rcx, field(\.position, of: head))
     // No index is negative or overflows.
     code.emit(.compareWith, .register(.rcx), 1 << 30)
     require(.below)
@@ -96,6 +95,8 @@ extension LoopTranslator {
   /// `xmm14` keeps the greatest of each byte of all values. The highest is 0xFF for a null, and for a NaN that an
   /// operation makes.
   private func emitFormula(of turn: WideTurn) {
+    // A fresh start keeps these turns from waiting for the checks of the last ones.
+    code.emit(wide: .xorBits, .xmm14, left: .xmm14, .register(.xmm14))
     for (value, target) in zip(turn.values, turn.registers) {
       var screened: Register = target
       switch value {
@@ -127,15 +128,10 @@ extension LoopTranslator {
     code.emit(.store, .rcx, field(\.position, of: head))
     code.emit(.increase, .register(.rcx), -1)
     store(.rcx, in: head.result.unsafelyUnwrapped)
-    load(.rcx, field(\.remaining, of: head))
-    code.emit(.subtract, .rcx, .register(.rax))
-    code.emit(.store, .rcx, field(\.remaining, of: head))
     let count: Location = .memory(pointer(state, or: .rdx), Int32(ExecutionState.turnCountOffset))
     code.emit(.load32, .rcx, count)
     code.emit(.add, .rcx, .register(.rax))
     code.emit(.store32, .rcx, count)
-    code.emit(.multiply, .rax, constant(UInt64(gain(of: head))))
-    code.emit(.addTo, .rax, creditChange)
     code.bind(none)
     loadVariables(all: true)
     code.emit(.xorBits, .xmm14, .register(.xmm14))

@@ -26,8 +26,8 @@ final class LoopTranslator {
     let offsets: [Int]
   }
 
-  /// The words of the data that the code writes: the change of `MachineCodePolicy.credit`, and a copy of each register.
-  private static let scratchWordCount: Int = 33
+  /// The words of the data that the code writes: `creditChange`, a copy of each register, `unusedTurns` and `firstTurn`.
+  private static let scratchWordCount: Int = 35
   /// After so many passes, a node with a late path assumes no facts.
   private static let hopefulPassCount: Int = 6
   private static let savedRegisters: [Register] = [.rbx, .r12, .r13, .r14, .r15]
@@ -39,6 +39,7 @@ final class LoopTranslator {
   var facts: [CheckedFact] = []
   /// False once a path lacks a fact that emitted code relies on.
   var isSound: Bool = true
+  var refills: [Refill] = []
   /// The copies of the instructions whose handlers the code calls.
   private var calls: [Address] = []
   /// The views lie before the address in `r15`, in reverse order, and the words after it.
@@ -90,6 +91,7 @@ final class LoopTranslator {
 
   private func finish(_ entries: [Node]) -> Output {
     let labels: [Int] = entries.map(emitEntry)
+    emitRefills()
     emitExits()
     emitRefresh()
     let viewBytes: Int = views.count * MemoryLayout<ElementView>.stride
@@ -116,7 +118,6 @@ final class LoopTranslator {
       narrowTurns.append((turn.last, code.makeLabel()))
       code.bind(narrowTurns[narrowTurns.count - 1].label)
     }
-    if node.beginsTurn { code.emit(.increase, creditChange, gain(of: node)) }
     if !emitOrdinaryPath(of: node) { emitCall(of: node) }
     let following: Address = node.beginsTurn ? node.address.target : node.address + 1
     let target: Int = label(at: following)
@@ -158,10 +159,11 @@ final class LoopTranslator {
 
   // MARK: Entries and exits
 
-  var creditChange: Location { .memory(.r15, 0) }
-
-  /// The interpreted instructions that a turn saves, which is credited at its end.
-  func gain(of node: Node) -> Int32 { node.distance == .max ? 0 : Int32(node.distance) }
+  /// The change of `MachineCodePolicy.credit`, without the gains of the turns.
+  private var creditChange: Location { .memory(.r15, 0) }
+  /// The turns that the session has counted in advance, and its count at the entry.
+  var unusedTurns: Location { .memory(.r15, 8 * 33) }
+  var firstTurn: Location { .memory(.r15, 8 * 34) }
 
   /// - Returns: the offset of the handler.
   private func emitPrologue(to label: Int, data: UnsafeMutableRawPointer) -> Int {
@@ -181,7 +183,8 @@ final class LoopTranslator {
     code.bind(start)
     code.emit(.load, .rbx, constant(address: graph.program.variables))
     let cost: Int32 = Int32(MachineCodePolicy.entryCost + 2 * views.count)
-    code.emit(.set, creditChange, -cost - gain(of: node))
+    code.emit(.set, creditChange, -cost - Int32(graph.gainPerTurn))
+    emitOpeningCount()
     code.emit(.loadDouble, .xmm15, constant(Double.null.bitPattern))
     emitChecks(of: node, failure: refusal)
     code.emit(.set, .register(.rdx), 0)
@@ -215,7 +218,8 @@ final class LoopTranslator {
       code.emitJump(to: endLabel)
     }
     code.bind(endLabel)
-    code.emit(.load, .rcx, creditChange)
+    emitClosingCount()
+    code.emit(.add, .rcx, creditChange)
     code.emit(.addTo, .rcx, pointee(graph.program.policy.credit))
     for register in [.rcx] + Self.savedRegisters.reversed() + [.rbp] { code.emit(.pop, .register(register)) }
     code.emitReturn()
@@ -259,6 +263,16 @@ final class LoopTranslator {
 
   // MARK: Calls of handlers
 
+  /// - Parameter ordinary: emits the path that needs no handler. It goes to the given label where it needs one.
+  func emitCall(of node: Node, unless ordinary: (Int) -> Void) {
+    let (call, end): (Int, Int) = (code.makeLabel(), code.makeLabel())
+    ordinary(call)
+    code.emitJump(to: end)
+    code.bind(call)
+    emitCall(of: node)
+    code.bind(end)
+  }
+
   private func emitCall(of node: Node) {
     let instruction: TypedInstruction = node.address.pointee
     for case let operand? in [node.left, node.right, node.container] where operand.kind != .variable {
@@ -267,6 +281,7 @@ final class LoopTranslator {
     let live: [Register] = knows(.screened) ? node.live : node.live + [.xmm14]
     for register in live { code.emit(register.isFloating ? .storeDouble : .store, register, copy(of: register)) }
     let call: Address = emitCall(copying: instruction)
+    emitLookAfterCall()
     if let container = node.container, ![.locate, .storeEntry, .storeAttribute].contains(node.opcode) {
       code.emit(.store, .rax, copy(of: .rax))
       code.emit(.load, .rdx, memory(of: container))
@@ -356,6 +371,7 @@ final class LoopTranslator {
     if known == nil { views.append(ElementView(of: cell, tag: tag)) }
     let index: Int = known ?? views.count - 1
     if tag != noFastPath { views[index].tag = tag }
+    if field == \ElementView.capacity { views[index].grows = true }
     let offset: Int = MemoryLayout<ElementView>.offset(of: field).unsafelyUnwrapped
     return .memory(.r15, Int32(offset - (index + 1) * MemoryLayout<ElementView>.stride))
   }

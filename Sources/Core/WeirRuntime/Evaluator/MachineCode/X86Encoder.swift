@@ -123,6 +123,7 @@ package struct X86Encoder {
     case minimum = 0x1_1_5D
     case maximum = 0x1_1_5F
     case andBits = 0x1_1_54
+    case xorBits = 0x1_1_57
     case maximumBytes = 0x1_1_DE
     /// Sets all bits where the left input is not greater than the right one, or either is NaN.
     case compareNotGreater = 0x1_1_C2

@@ -13,7 +13,8 @@ struct LoopCursor {
 
   /// The next number of a range, or the index of the next member.
   var position: Int64 = 0
-  var remaining: UInt64 = 0
+  /// The position after the last turn. It may have wrapped around.
+  private(set) var limit: Int64 = 0
   private(set) var step: Int64 = 1
   /// The tag of the numbers of a range; `noFastPath` for members.
   private(set) var tag = noFastPath
@@ -31,30 +32,30 @@ struct LoopCursor {
     self.tag = tag
     step = first <= last ? 1 : -1
     position = first <= last || isInclusive ? first : first &- 1
-    remaining = UInt64(bitPattern: (last &- first) &* step) &+ (isInclusive ? 1 : 0)
+    limit = position &+ (last &- first) &+ (isInclusive ? step : 0)
   }
 
   init(count: Int, member: @escaping (Int) throws -> Cell) {
-    remaining = UInt64(count)
+    limit = Int64(count)
     owned = Unmanaged<AnyObject>.passRetained(Members(member))
   }
 
   @inline(__always)
   init(elementsOf elements: Vector) {
-    remaining = UInt64(elements.count)
+    limit = Int64(elements.count)
     owned = Unmanaged<AnyObject>.passRetained(elements)
     vector = RawCell(unretained: elements)
   }
+
+  @inline(__always) var remaining: UInt64 { UInt64(bitPattern: (limit &- position) &* step) }
+  @inline(__always) var isOver: Bool { position == limit }
 
   /// The next number of a range.
   @inline(__always) var number: RawCell { RawCell(tag: tag, bits: UInt64(bitPattern: position)) }
 
   /// - Precondition: `remaining` is not 0.
   @inline(__always)
-  mutating func advance() {
-    position &+= step
-    remaining &-= 1
-  }
+  mutating func advance() { position &+= step }
 
   /// - Precondition: `remaining` is not 0.
   @inline(__always)
@@ -126,7 +127,7 @@ final class ForAction: Action {
   func turns(_ cursor: inout LoopCursor, _ frame: Frame, _ body: (UInt64) throws -> Completion) throws -> Completion {
     defer { cursor.end() }
     do {
-      while cursor.remaining > 0 {
+      while !cursor.isOver {
         try frame.state.pointee.checkTurn()
         let value = try cursor.next()
         replace(variable.cell(frame), value)

@@ -419,7 +419,7 @@ extension UnsafeMutablePointer<TypedInstruction> {
   @inline(__always)
   fileprivate func next(_ read: (UnsafeMutablePointer<LoopCursor>) -> RawCell?) -> Self {
     let cursor = cursor
-    if cursor.pointee.remaining == 0 { return self + 1 }
+    if cursor.pointee.isOver { return self + 1 }
     let variable = pointee.result.unsafelyUnwrapped
     guard let value = read(cursor), _fastPath(value.tag == pointee.tag && !variable.pointee.isHeap),
       state.pointee.countQuietTurn()
@@ -474,7 +474,7 @@ extension UnsafeMutablePointer<TypedInstruction> {
 
   @inline(never)
   fileprivate func nextMember() -> Self {
-    guard cursor.pointee.remaining > 0 else { return self + 1 }
+    guard !cursor.pointee.isOver else { return self + 1 }
     let (members, index): (RawCell, RawCell) = (cursor.pointee.vector, .long(cursor.pointee.position))
     let member: RawCell? = members.member(at: index)
     guard member?.tag ?? Cell.stringTag == pointee.tag, state.pointee.countQuietTurn() else { return failure }

@@ -60,7 +60,7 @@ extension TypedProgram {
         followVariables(frame)
         at = holds ? at + 1 : at.target
       case .runBegin: at = try runBegin(at, frame)
-      case .runNext: at = at.cursor.pointee.remaining == 0 ? at + 1 : try runNext(at, frame)
+      case .runNext: at = at.cursor.pointee.isOver ? at + 1 : try runNext(at, frame)
       case .runTurn:
         try frame.state.pointee.checkTurn()
         followVariables(frame)
