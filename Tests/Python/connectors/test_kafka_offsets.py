@@ -198,6 +198,30 @@ def test_a_kill_repeats_no_result_of_a_function_or_an_engine(cluster, server, tm
     assert cluster.committed("g", "t") == [0]
 
 
+def test_a_function_that_reads_its_target_is_killed_between_two_writes(cluster, server, tmp_path):
+    start = f"""for (name in `seen`copies) {{
+  enableTableShareAndPersistence(streamTable(1:0, [`id], [LONG]), name, asynWrite=false)
+}}
+def store(rows) {{
+  known = objByName(`seen)["id"]
+  new = select id from rows where not id in known
+  objByName(`seen).append!(new)
+  sleep(PAUSE)
+  objByName(`copies).append!(new)
+}}
+{job(cluster, "", "store", PARSER, auto_commit_interval_ms="600000")}"""
+    cluster.send("t", texts([1, 2]))
+    session = client(server.start(*allowing(tmp_path, *cluster.ports)))
+    session.run(start.replace("PAUSE", "60000"))
+    eventually(lambda: 1 in session.run("exec id from seen"))
+    server.stop(signal.SIGKILL)
+    cluster.send("t", texts([3]))
+    session = client(server.start(*allowing(tmp_path, *cluster.ports)))
+    session.run(start.replace("PAUSE", "0"))
+    eventually(lambda: 3 in session.run("exec id from copies"))
+    assert list(session.run("exec id from copies")) == list(session.run("exec id from seen")) == [1, 2, 3]
+
+
 def test_a_job_that_cannot_read_says_so_until_it_can(cluster, server, tmp_path):
     session = client(server.start(*allowing(tmp_path, *cluster.ports)))
 

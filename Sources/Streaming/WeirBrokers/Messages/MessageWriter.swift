@@ -191,9 +191,10 @@ final class MessageWriter: @unchecked Sendable {
     return badCount
   }
 
-  /// A function or an engine has to get the batches of an earlier run again.
+  /// A function or an engine has to get the batches of an earlier run again, and a function the answers of its reads.
   private func endOfRecordedBatch(at first: Int64, of source: MessageSource) throws -> Int64? {
-    guard !target.isAtomic, parser?.takesBatches == true, let name = source.journalName else { return nil }
+    guard !target.isAtomic, parser?.takesBatches == true || target.function != nil, let name = source.journalName
+    else { return nil }
     var end: Int?
     try retrying {
       try source.progress.turn.withLock {
