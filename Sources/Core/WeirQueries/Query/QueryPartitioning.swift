@@ -191,7 +191,7 @@ package final class QueryPartitioning {
         let part = Cell(object: PartitionChoice(table, choice.criterion), kind: .resource)
         return DataSource(
           code(reading: Expression(.embedded(EmbeddedValue(part, name: shownName)), span: first.span)),
-          partition: choice.shown)
+          partition: choice.shown, of: table as? DatabaseTable)
       }
       return .void
     }

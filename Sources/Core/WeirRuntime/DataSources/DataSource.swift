@@ -1,4 +1,5 @@
 import Synchronization
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -8,11 +9,14 @@ package final class DataSource: HeapObject, TextRepresentable, @unchecked Sendab
   package let code: CodeObject
   /// The partition that the code reads, for display.
   private let partition: String?
+  /// The stored table of that partition.
+  let table: DatabaseTable?
   private(set) var steps: [Function]
   private let cache: DataSourceCache
 
-  package init(_ code: CodeObject, partition: String? = nil) {
+  package init(_ code: CodeObject, partition: String? = nil, of table: DatabaseTable? = nil) {
     self.code = code
+    self.table = table
     self.partition = partition
     steps = []
     cache = DataSourceCache()
@@ -22,6 +26,7 @@ package final class DataSource: HeapObject, TextRepresentable, @unchecked Sendab
   init(_ source: DataSource, steps: [Function]) {
     code = source.code
     partition = source.partition
+    table = source.table
     cache = source.cache
     self.steps = steps
   }

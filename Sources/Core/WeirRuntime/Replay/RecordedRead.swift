@@ -78,10 +78,24 @@ package final class RecordedRead {
       try Interruption.check()
       return recorded
     }
-    guard !tables.isEmpty, let key, round.note(key) != nil || isWanted, try value.isPlainData() else { return value }
-    if let recorded = try recordedValue() { return recorded }
-    try record(value)
+    guard !tables.isEmpty, let key, round.note(key) != nil || isWanted else { return value }
+    if let recorded = try recordedValue(for: value) { return recorded }
     return value
+  }
+
+  /// - Returns: nil if the earlier run has no answer. The present one is then recorded.
+  private func recordedValue(for value: borrowing Cell) throws -> Cell? {
+    // A saved table has no key, so it takes that of the present answer.
+    let keyed: Table? = value.table.flatMap { $0.kind.overwrites && !$0.isShared && $0.sink == nil ? $0 : nil }
+    var plain: Cell = value.copy()
+    if let keyed { plain = .table(Table(keyed.snapshot)) }
+    guard try plain.isPlainData() else { return nil }
+    guard let recorded = try recordedValue() else {
+      try record(plain)
+      return nil
+    }
+    guard let keyed, let rows = recorded.table?.snapshot else { return recorded }
+    return .table(Table(rows, kind: keyed.kind, key: keyed.key))
   }
 
   /// Whether the journal would take a value of these tables.
@@ -126,7 +140,17 @@ extension Cell {
   /// As `Table.store`, for a table of any kind.
   func store(in session: SessionContext) -> AnyObject? {
     guard heapKind == .resource else { return table?.store }
+    if let dataSource { return dataSource.table }
     return databaseTable ?? (object is any UnreadRowsSource || object is any UnreadRows ? session.timeSeries : nil)
+  }
+
+  var mayHaveStores: Bool { heapKind == .table || heapKind == .resource || tuple != nil }
+
+  /// The `store` of a table or a data source, or those of a tuple of them.
+  func stores(in session: SessionContext) -> [AnyObject] {
+    guard let tuple else { return store(in: session).map { [$0] } ?? [] }
+    let members: Range<Int> = (0..<tuple.count).prefix { [.table, .resource].contains(tuple.cell(at: $0).heapKind) }
+    return members.compactMap { tuple.cell(at: $0).store(in: session) }
   }
 
   /// Whether a copy can take its place. A script may write to a stored table that a tuple holds.

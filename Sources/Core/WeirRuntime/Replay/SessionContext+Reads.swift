@@ -92,9 +92,7 @@ extension Call {
   /// - Returns: nil, with nothing done, unless it reads a stored table among its arguments.
   @inline(never)
   func recordingReads(by function: BuiltinFunction, _ evaluate: (borrowing Call) throws -> Cell) throws -> Cell? {
-    guard (0..<count).contains(where: { self[$0].heapKind == .table || self[$0].heapKind == .resource }) else {
-      return nil
-    }
+    guard (0..<count).contains(where: { self[$0].mayHaveStores }) else { return nil }
     guard !function.changesArguments else {
       // A table or an engine takes the rows of the second argument.
       guard count > 1, self[1].table?.store != nil, self[0].rowTarget != nil,
@@ -103,10 +101,11 @@ extension Call {
       let earlier: EmbeddedValue = EmbeddedValue(rows)
       return try replacing({ index, _ in index == 1 ? earlier.cell.copy() : nil }, body: evaluate)
     }
-    // The result of `submitJob` and its like belongs to this run.
+    // The result of `submitJob` and its like belongs to this run. `mr` takes a tuple, and gives an answer.
     let startsWork: Bool =
-      function.declaration.stability == .volatile && (0..<count).contains { self[$0].heapKind == .function }
-    let stores: [AnyObject] = (0..<count).compactMap { self[$0].store(in: session) }
+      function.declaration.stability == .volatile && self[0].tuple == nil
+      && (0..<count).contains { self[$0].heapKind == .function }
+    let stores: [AnyObject] = (0..<count).flatMap { self[$0].stores(in: session) }
     guard !stores.isEmpty, !startsWork, let read = session.read(name, arguments, count: count) else { return nil }
     for store in stores { read.note(store) }
     return try read.answer(in: session) { try evaluate(self) }

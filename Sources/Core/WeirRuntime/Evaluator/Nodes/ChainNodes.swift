@@ -23,6 +23,10 @@ enum ChainEvaluation {
       return try apply(operation, left.withoutChain(threads), right.withoutChain(threads), frame, false, at: span)
     }
     let overflows: Int = IntegerOverflow.count
+    if frame.recordsReads {
+      if let earlier = try frame.session.earlierCopy(of: left) { left = earlier }
+      if let earlier = try frame.session.earlierCopy(of: right) { right = earlier }
+    }
     let result: Cell = try OperatorKernel.apply(operation, left, right)
     if IntegerOverflow.count != overflows, result.isHeap, !left.elementType.isTemporal, !TrialRun.isUnderWay {
       try frame.session.noteOverflow(result.elementType, at: span)

@@ -150,7 +150,8 @@ final class NegateNode: Node {
     let loaded = try operand.load(frame)
     let scalar = NegateOperation.apply(loaded.raw)
     if scalar.tag != noFastPath { return Cell(owning: scalar) }
-    let value = loaded.cell()
+    var value = loaded.cell()
+    if frame.recordsReads, let earlier = try frame.session.earlierCopy(of: value) { value = earlier }
     do { return try OperatorKernel.negate(value) } catch { throw placed(error) }
   }
 
