@@ -154,7 +154,9 @@ package final class SegmentedLog: @unchecked Sendable {
     index.store()
   }
 
-  private func startSegment() throws {
+  /// Begins a new file, so that all present entries can be dropped.
+  /// - Throws: `.io`
+  package func startSegment() throws {
     try sync()
     let number = segments[segments.count - 1].number + 1
     let (segment, log) = try files.make(number, startingAt: endOffset, host.clock.wallNanoseconds())

@@ -57,7 +57,8 @@ final class DeleteAction: Action {
       try source?.requireFirst(value, of: "delete", frame)
       try source?.requireEqualOrLeftJoin()
       if let segmented = value.segmentedTable {
-        return try plans.subqueryResults.inRun { try delete(from: segmented, frame) }
+        try plans.subqueryResults.inRun { try delete(from: segmented, frame) }
+        return try frame.session.didErase(from: value)
       }
       guard let table = value.table else {
         throw ScriptError(

@@ -62,7 +62,8 @@ final class UpdateTableAction: Action {
       let names = try statement.settings.map { try UpdateTableAction.columnName($0.column) }
       try source?.requireFirst(value, of: "update", frame)
       if let segmented = value.segmentedTable {
-        return try plans.subqueryResults.inRun { try update(segmented, names, frame) }
+        try plans.subqueryResults.inRun { try update(segmented, names, frame) }
+        return try frame.session.didErase(from: value)
       }
       guard let table = value.table else {
         throw ScriptError(.type, "`update` changes a table, got \(ValueDescription.short(value))", at: self.table.span)

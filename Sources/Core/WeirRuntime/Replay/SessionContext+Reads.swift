@@ -76,6 +76,11 @@ extension SessionContext {
     return nil
   }
 
+  /// Has journals erase their copies of the values that a statement has removed from a table.
+  package func didErase(from table: borrowing Cell) throws {
+    if let stored = table.databaseTable { try site.services.didErase(stored.target) }
+  }
+
   /// Runs an `update` or a `delete`, and sets `matchedRowCount` also if a table skips it.
   @inline(__always)
   package func countingMatches(_ change: () throws -> Void) rethrows {

@@ -16,6 +16,11 @@ package protocol SiteService: AnyObject, Sendable {
   /// - Throws: `.interrupted`
   func willRemove(_ target: StoredTarget) throws
 
+  /// Called after a statement that has erased values from stored tables.
+  /// - Parameter target: nil for any tables.
+  /// - Throws: `.interrupted`
+  func didErase(_ target: StoredTarget?) throws
+
   /// Called when a shared object has lost its name.
   func didRemove(_ name: String)
 
@@ -67,6 +72,7 @@ package protocol SiteService: AnyObject, Sendable {
 extension SiteService {
   package func willReplace(_ name: String) throws {}
   package func willRemove(_ target: StoredTarget) throws {}
+  package func didErase(_ target: StoredTarget?) throws {}
   package func didRemove(_ name: String) {}
   package func didEndFeed(_ feed: Table, because reason: String) {}
   package func writeQueuedRows() throws {}
@@ -110,6 +116,7 @@ package struct SiteServices: ~Copyable, Sendable {
   func willReplace(_ name: String) throws { for service in all { try service.willReplace(name) } }
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }
   package func willRemove(_ target: StoredTarget) throws { for service in all { try service.willRemove(target) } }
+  package func didErase(_ target: StoredTarget?) throws { for service in all { try service.didErase(target) } }
   package func settle() throws { for service in all { try service.settle() } }
   package func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
 

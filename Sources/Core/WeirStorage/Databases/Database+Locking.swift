@@ -36,13 +36,14 @@ extension Database {
 
 extension DatabaseTable {
   var resource: LockManager.Resource { .table(ObjectIdentifier(self)) }
+  package var target: StoredTarget { StoredTarget(database, table: number) }
 
   /// Runs a write of rows, unless it repeats one of an earlier run. The table keeps its columns meanwhile, and other
   /// writers go on.
   /// - Parameter rows: those of an append, or the keys of an upsert.
   func writing(adding rows: [Vector]? = nil, deletes: Bool = false, _ body: () throws -> Void) throws {
     guard let round = WriteRound.ofTask else { return try holdingColumns(body) }
-    round.journal?.noteTarget(StoredTarget(database, table: number))
+    round.journal?.noteTarget(target)
     let mark: WriteMark = try round.mark(for: self, adding: rows, deletes: deletes)
     guard !round.repeats(mark, in: try durablePositions()) else { return }
     // A function in an `update` may write to other tables.

@@ -23,6 +23,7 @@ enum CompactionCall {
       try call.session.checkCancellation()
       do { try table.compact(path) } catch { failure = failure ?? error }
     }
+    try call.session.site.services.didErase(nil)
     guard let failure else { return .missing }
     try call.session.checkCancellation()
     throw KernelError(

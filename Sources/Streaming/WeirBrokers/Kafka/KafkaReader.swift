@@ -113,7 +113,7 @@ final class KafkaReader: MessageBroker, @unchecked Sendable {
     let commits = try? consumer.commits(of: journaled, milliseconds: KafkaClient.queryMilliseconds)
     assigned { partition in
       guard let commit = commits?[partition.key], commit.metadata == partition.state.metadata else { return nil }
-      partition.source.progress.committed.store(commit.offset, ordering: .relaxed)
+      partition.source.progress.didCommit(commit.offset)
       return nil
     }
   }

@@ -17,14 +17,24 @@ protocol MessageBroker: AnyObject, Sendable {
 /// A job may still have messages of a partition that the group has given to another job. Both share the `progress`,
 /// and write in turn, so no message gets rows twice.
 final class MessageSource: Sendable {
-  final class Progress: @unchecked Sendable {
-    // Unchecked: `turn` guards the journal.
+  final class Progress: Sendable {
     let turn: RecursiveLock = RecursiveLock()
     /// The number after the last message that was written or kept as bad.
     let next: Atomic<Int64> = Atomic(0)
     /// No later run begins before this offset.
     let committed: Atomic<Int64> = Atomic(0)
-    var journal: BatchJournal?
+    private let ownJournal: Mutex<BatchJournal?> = Mutex(nil)
+
+    /// Its rounds need `turn`.
+    var journal: BatchJournal? {
+      get { ownJournal.withLock { $0 } }
+      set { ownJournal.withLock { $0 = newValue } }
+    }
+
+    func didCommit(_ offset: Int64) {
+      committed.store(offset, ordering: .relaxed)
+      journal?.pass(Int(offset))
+    }
   }
 
   /// The id under which tables store its position.

@@ -367,10 +367,7 @@ final class MessageWriter: @unchecked Sendable {
         try store.sync()
         guard options.isDurable || unsettled[0].source === store.source else { return }
         for (source, _) in unsettled {
-          try source.progress.turn.withLock {
-            try source.progress.journal?.settle()
-            source.progress.journal?.pass(Int(source.progress.committed.load(ordering: .relaxed)))
-          }
+          try source.progress.turn.withLock { try source.progress.journal?.settle() }
         }
         try target.makeDurable()
         try sends.wait()

@@ -61,7 +61,15 @@ extension StreamHub {
   ///   - storesOffsets: whether an offset that is not stored yet makes a checkpoint due.
   /// - Throws: `.interrupted`
   func awaitCheckpoints(of node: PipelineNode? = nil, storesOffsets: Bool = false) throws {
-    if storesOffsets, Self.mayAwaitHandlers { try settleJournals(of: node) }
+    let settles: Bool = storesOffsets && Self.mayAwaitHandlers
+    if settles { try settleJournals(of: node) }
+    try takeCheckpoints(of: node, storesOffsets: storesOffsets)
+    guard settles else { return }
+    let chosen: [PipelineJournal?] = node.map { node in monitor.withLock { [node.journal] } } ?? journals.all
+    for journal in chosen { try journal?.eraseAnswers() }
+  }
+
+  private func takeCheckpoints(of node: PipelineNode?, storesOffsets: Bool) throws {
     guard pipelines.isInUse.load(ordering: .relaxed) else { return }
     releaseOffsets()
     if Self.mayAwaitHandlers { try wait(looksAtClock: false) { pipelines.releaserCount == 0 } }
@@ -91,14 +99,23 @@ extension StreamHub {
 
   /// Makes the rounds so far final. A replay could not read the rows of a removed source, and would write its results
   /// again into the successor of a removed output, which has no positions.
-  package func willRemove(_ target: StoredTarget) throws {
-    for journal in monitor.withLock({ subscriptions }).compactMap(\.journal) where journal.uses(target) {
-      if Self.mayAwaitHandlers { try journal.settleIfPossible(syncsOffset: true) }
+  package func willRemove(_ target: StoredTarget) throws { try finishRounds { $0.uses(target) } }
+
+  /// A handler or a transaction leaves the answers to the next checkpoint.
+  package func didErase(_ target: StoredTarget?) throws {
+    guard Self.mayAwaitHandlers, journals.all.contains(where: { $0.holdsAnswers(of: target) }) else { return }
+    try finishRounds { $0.holdsAnswers(of: target) }
+  }
+
+  private func finishRounds(of isChosen: (PipelineJournal) -> Bool) throws {
+    for journal in journals.all where Self.mayAwaitHandlers && journal.isOfSubscription && isChosen(journal) {
+      try journal.settleIfPossible(syncsOffset: true)
+      try journal.eraseAnswers()
     }
     var seen: Set<ObjectIdentifier> = []
     for (node, journal) in monitor.withLock({ pipelines.nodes.filter { $0.pipeline != nil }.map { ($0, $0.journal) } })
     {
-      guard let journal, seen.insert(ObjectIdentifier(journal)).inserted, journal.uses(target) else { continue }
+      guard let journal, seen.insert(ObjectIdentifier(journal)).inserted, isChosen(journal) else { continue }
       try awaitCheckpoints(of: node, storesOffsets: true)
     }
   }

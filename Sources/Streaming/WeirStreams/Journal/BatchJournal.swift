@@ -9,7 +9,8 @@ import WeirTables
 ///     let end: Int = journal.endOfBatch(at: first) ?? available
 ///     try journal.run(first..<end) { try handle(rows) }
 ///     try journal.settle()
-package final class BatchJournal {
+package final class BatchJournal: @unchecked Sendable {
+  // Unchecked: other tasks call only `pass`, which the journal guards.
   private let journal: PipelineJournal
   private let writer: UInt64
   private let runsScript: Bool

@@ -13,6 +13,8 @@ struct JournalEntry {
     /// The rows of a round are `JoinedMessages`. It has the rows of a second source, if there is one, and a byte for
     /// each row: 0 or 1 for the source of a row that begins a message, and 2 for a further row of that message.
     case turns
+    /// A note with values of a table, which are erased once a checkpoint has passed them.
+    case answer
 
     var hasOffsets: Bool { self == .rows || self == .turns }
     var beginsRound: Bool { self == .rows || self == .call }
@@ -30,6 +32,9 @@ struct JournalEntry {
   var reach: Int = 0
 
   private static let finishedBit: UInt8 = 0x80
+
+  /// The `reach` of the round that it begins.
+  func reach(isOfSubscription: Bool) -> Int { isOfSubscription ? offsets.upperBound - 1 : round }
 
   func encode(into encoder: inout ByteEncoder) {
     encoder.add(kind.rawValue | (isFinished ? Self.finishedBit : 0))
@@ -70,6 +75,7 @@ struct RecordedRound {
   var start: JournalEntry
   var turns: JournalEntry?
   var notes: [UInt64: [UInt8]] = [:]
+  var hasAnswers: Bool = false
 }
 
 extension [RecordedRound] {
@@ -84,7 +90,9 @@ extension [RecordedRound] {
     switch entry.kind {
     case .end: self[index].start.isFinished = true
     case .turns: self[index].turns = entry
-    default: self[index].notes[entry.key] = entry.bytes
+    default:
+      self[index].notes[entry.key] = entry.bytes
+      if entry.kind == .answer { self[index].hasAnswers = true }
     }
   }
 }

@@ -36,22 +36,56 @@ package final class JournalFiles {
   /// - Returns: the writer, which is nil without a record, and the rounds.
   func read(reach: (JournalEntry) -> Int) throws -> (writer: UInt64?, rounds: [RecordedRound]) {
     guard try onDisk({ try host.disk.exists(directory) }) else { return (nil, []) }
-    let log: SegmentedLog = try opened()
     var writer: UInt64?
     var rounds: [RecordedRound] = []
+    try forEachRecord { record, id, entries in
+      writer = id
+      for entry in entries { rounds.add(entry) }
+      note(record.firstOffset, reach: rounds.last.map { reach($0.start) } ?? 0, byteCount: record.bytes.count)
+    }
+    return (writer, rounds)
+  }
+
+  private func forEachRecord(_ body: (SegmentedLog.Entry, _ writer: UInt64, [JournalEntry]) -> Void) throws {
+    let log: SegmentedLog = try opened()
     try log.read(from: log.firstOffset) { record in
       try record.bytes.withUnsafeBytes { bytes in
         var decoder: ByteDecoder = ByteDecoder(bytes, at: FilePlace(directory))
         guard try Self.mark.matches(try decoder.run(Self.mark.bytes.count), in: directory) else {
           throw decoder.next.damaged("it is no journal of a pipeline")
         }
-        writer = try decoder.number(UInt64.self)
-        while !decoder.isAtEnd { rounds.add(try JournalEntry(from: &decoder)) }
+        let writer: UInt64 = try decoder.number()
+        var entries: [JournalEntry] = []
+        while !decoder.isAtEnd { entries.append(try JournalEntry(from: &decoder)) }
+        body(record, writer, entries)
       }
-      note(record.firstOffset, reach: rounds.last.map { reach($0.start) } ?? 0, byteCount: record.bytes.count)
       return true
     }
-    return (writer, rounds)
+  }
+
+  /// Replaces all files by one without the rounds that a durable checkpoint has passed. The last of these stays without
+  /// its answers, because a start needs its number. A crash may leave both versions: a round then replaces its copy.
+  /// - Returns: the reach of the first round that still has an answer; nil for none.
+  func rewrite(after passed: Int, of writer: UInt64, reach: (JournalEntry) -> Int) throws -> Int? {
+    guard log != nil else { return nil }
+    try drop(through: passed)
+    var (entries, rounds): ([JournalEntry], [RecordedRound]) = ([], [])
+    try forEachRecord { entries += $2 }
+    for entry in entries where entry.kind.beginsRound { rounds.add(entry) }
+    let open: ArraySlice<RecordedRound> = rounds.drop { reach($0.start) <= passed }
+    let first: Int = rounds.isEmpty ? .max : rounds[max(open.startIndex - 1, 0)].start.round
+    let firstOpen: Int = open.first?.start.round ?? .max
+    entries.removeAll { $0.round < ($0.kind == .answer ? firstOpen : first) }
+    if let last = rounds.last, !entries.isEmpty { entries[0].reach = reach(last.start) }
+    let log: SegmentedLog = try opened()
+    let end: Int = log.endOffset
+    if !log.isAtStartOfFile { try log.startSegment() }
+    try append(entries[...], of: writer)
+    try log.dropFiles(below: end)
+    records.removeFirst(records.count - 1)
+    byteCount = records[0].byteCount
+    let answered: Int = entries.first { $0.kind == .answer }?.round ?? .max
+    return open.first { $0.start.round >= answered }.map { reach($0.start) }
   }
 
   private func note(_ offset: Int, reach: Int, byteCount: Int) {

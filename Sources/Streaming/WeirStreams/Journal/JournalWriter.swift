@@ -41,6 +41,8 @@ final class JournalWriter: @unchecked Sendable {
 
   func journal(in directory: String) -> PipelineJournal? { monitor.withLock { journals[directory] } }
 
+  var all: [PipelineJournal] { monitor.withLock { Array(journals.values) } }
+
   func add(_ journal: PipelineJournal) { monitor.withLock { journals[journal.files.directory] = journal } }
 
   func remove(_ journal: PipelineJournal) {
@@ -58,7 +60,7 @@ final class JournalWriter: @unchecked Sendable {
   }
 
   /// Called when the tables of the site are closed.
-  func abandonAll() { for journal in monitor.withLock({ Array(journals.values) }) { journal.abandon() } }
+  func abandonAll() { for journal in all { journal.abandon() } }
 
   /// Makes the rounds so far final, so that a crash cannot take their results back. The scheduler of retries reports a
   /// failure of the disk.

@@ -9,7 +9,7 @@ struct JournalReads {
   /// The memory of an answer besides its bytes.
   fileprivate static let entryBytes: Int = 256
 
-  fileprivate var targets: Set<ObjectIdentifier> = []
+  fileprivate(set) var targets: Set<ObjectIdentifier> = []
   /// The bytes of all answers so far from each other table. Beyond a limit, it is taken for a table of reference data.
   fileprivate var costs: [ObjectIdentifier: Int] = [:]
   fileprivate var waiting: [(tables: [ObjectIdentifier], entry: JournalEntry)] = []
@@ -33,10 +33,13 @@ extension PipelineJournal {
 
   package func add(read bytes: [UInt8], of tables: [ObjectIdentifier], as key: UInt64, to round: Int) throws {
     let cost: Int = bytes.count + JournalReads.entryBytes
+    // The offset of a stream table needs no erasure.
+    let kind: JournalEntry.Kind = bytes.count > 8 ? .answer : .note
+    var entry: JournalEntry = JournalEntry(kind: kind, round: round, key: key, bytes: bytes)
     let isLarge: Bool? = state.withLock { own in
       guard tables.contains(where: own.reads.targets.contains) else {
         for table in tables { own.reads.costs[table, default: 0] += cost }
-        let entry: JournalEntry = JournalEntry(kind: .note, round: round, key: key, bytes: bytes, reach: own.reach)
+        entry.reach = own.reach
         own.reads.waiting.append((tables, entry))
         hasHeldReads.store(true, ordering: .relaxed)
         return nil
@@ -47,7 +50,7 @@ extension PipelineJournal {
       return true
     }
     guard let isLarge else { return }
-    add(note: bytes, as: key, to: round)
+    add(entry, isStart: false)
     guard isLarge else { return }
     // The wait bounds the memory of the entries, and the checkpoint their files.
     wantsCheckpoint.store(true, ordering: .relaxed)
@@ -61,7 +64,7 @@ extension PipelineJournal {
       defer { own.reads.waiting.removeAll { $0.tables.contains(key) } }
       return own.reads.waiting.filter { $0.tables.contains(key) }.map(\.entry)
     }
-    for entry in entries { add(note: entry.bytes, as: entry.key, to: entry.round) }
+    for entry in entries { add(entry, isStart: false) }
     return !entries.isEmpty
   }
 

@@ -7,7 +7,7 @@ import WeirRuntime
 extension PipelineJournal {
   private var part: RetryScheduler.Part { RetryScheduler.Part(.checkpoint, name, of: self) }
 
-  var hasWork: Bool { isWanted || state.withLock { !$0.receipts.isEmpty } }
+  var hasWork: Bool { isWanted || state.withLock { !$0.receipts.isEmpty || $0.hasPassedAnswers } }
 
   /// Does what needs no wait for a queue. Called by the thread of the `JournalWriter`.
   /// - Returns: false after a failure.
@@ -26,6 +26,7 @@ extension PipelineJournal {
         guard !isClosed, failure == nil else { return }
         try releaseReceipts(isHurried: isHurried)
         try dropFiles()
+        if writer.isSimulated || nextErasure?.isOver != false { try erasePassedAnswers() }
       }
     } catch { failure = KernelError(converting: error) }
     let hasFailedBefore: Bool = state.withLock { own in
@@ -53,6 +54,7 @@ extension PipelineJournal {
   private func writeEntries(isHurried: Bool) throws {
     guard isWanted else { return }
     let (sources, unsynced) = state.withLock { own in
+      own.firstAnswer = min(own.firstAnswer, own.pending.first { $0.kind == .answer }?.reach ?? .max)
       taken += exchange(&own.pending, with: [])
       own.hasTakenEntries = true
       return (own.sources, own.unsynced)
@@ -147,6 +149,7 @@ extension PipelineJournal {
   /// - Throws: `.io`, `.interrupted`. The writer's thread then goes on trying.
   package func close() throws {
     if !isFenced { try sync(through: wantedEntry.load(ordering: .sequentiallyConsistent)) }
+    try eraseAnswers()
     abandon()
   }
 

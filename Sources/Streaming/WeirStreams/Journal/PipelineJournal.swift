@@ -34,8 +34,12 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     /// Whether the last receipt also stands for the rounds that end now.
     var isHolding: Bool = false
     var reads: JournalReads = JournalReads()
+    /// The least reach of the answers that the writer's thread has taken, and not yet erased.
+    var firstAnswer: Int = .max
     var failure: KernelError?
     var failureCount: Int = 0
+
+    var hasPassedAnswers: Bool { firstAnswer <= passed }
   }
 
   /// So many entries are written although no result needs them.
@@ -73,6 +77,8 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   var isClosed: Bool = false
   /// Whether the files belong to another writer.
   var isOutdated: Bool = false
+  /// The end of the pause after the last erasure of answers.
+  var nextErasure: Deadline?
   /// Syncs the stored offset of a subscription.
   var syncCheckpoint: (@Sendable () throws -> Void)?
 
@@ -97,17 +103,19 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     writer = hub.journals
     try hub.journals.journal(in: directory)?.close()
     files = JournalFiles(directory, on: hub.host.using(disk))
-    let (known, rounds) = try files.read { checkpoint == nil ? $0.offsets.upperBound - 1 : $0.round }
+    let (known, rounds) = try files.read { $0.reach(isOfSubscription: checkpoint == nil) }
     id = known ?? hub.journals.makeID()
     recorded = rounds.drop { $0.start.round <= checkpoint ?? -1 }
     let first: Int = max(rounds.last?.start.round ?? 0, checkpoint ?? 0) + 1
     // The numbers follow the clock, so that they also pass the positions in tables that are newer than a restored
     // journal.
     nextRound = max(first, Int(hub.host.clock.wallNanoseconds()))
-    unknownRounds = first..<nextRound
+    // The files of a subscription may have lost all their rounds to its stored offset.
+    unknownRounds = (checkpoint == nil && rounds.isEmpty ? nextRound : first)..<nextRound
     state.withLock {
       $0.reach = checkpoint ?? -1
       $0.passed = checkpoint ?? -1
+      $0.firstAnswer = rounds.first(where: \.hasAnswers)?.start.reach(isOfSubscription: checkpoint == nil) ?? .max
     }
     hub.journals.add(self)
   }
@@ -151,8 +159,9 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     let number: Int = nextRound
     nextRound += 1
     func entry(_ offsets: Range<Int>, _ round: Int) -> JournalEntry {
-      let reach: Int = isOfSubscription ? offsets.upperBound - 1 : round
-      return JournalEntry(kind: .rows, round: round, key: source, offsets: offsets, reach: reach)
+      var start: JournalEntry = JournalEntry(kind: .rows, round: round, key: source, offsets: offsets)
+      start.reach = start.reach(isOfSubscription: isOfSubscription)
+      return start
     }
     let own: JournalEntry = entry(offsets, number)
     if planned.popFirst() == offsets, turns == nil {
@@ -175,7 +184,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   /// Begins a round of an earlier run again.
   func begin(repeating round: RecordedRound, runsScript: Bool) -> WriteRound {
     let start: JournalEntry = round.start
-    state.withLock { $0.reach = isOfSubscription ? start.offsets.upperBound - 1 : start.round }
+    state.withLock { $0.reach = start.reach(isOfSubscription: isOfSubscription) }
     return WriteRound(
       start.round, of: id, in: self, runsScript: runsScript, history: start.isFinished ? .finished : .begun,
       notes: round.notes)
@@ -202,7 +211,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     if isLong || hasResults || round.hasChanges.load(ordering: .relaxed) { want(count) }
   }
 
-  private func add(_ entry: JournalEntry, isStart: Bool, followedBy turns: JournalEntry? = nil) {
+  func add(_ entry: JournalEntry, isStart: Bool, followedBy turns: JournalEntry? = nil) {
     state.withLock { own in
       if isStart { own.reach = entry.reach }
       own.pending.append(entry)
@@ -222,15 +231,17 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   /// Records that a checkpoint is stored.
   /// - Parameter reach: its last round, or the offset of a subscription.
   func pass(_ reach: Int) {
-    state.withLock { own in
+    let hasPassedAnswers: Bool = state.withLock { own in
       own.passed = max(own.passed, reach)
       own.reads.pass(reach)
-      guard !own.hasTakenEntries, !isWanted else { return }
-      let count: Int = own.pending.prefix { $0.reach <= reach }.count
-      own.pending.removeFirst(count)
-      syncedEntry.add(count, ordering: .releasing)
+      if !own.hasTakenEntries, !isWanted {
+        let count: Int = own.pending.prefix { $0.reach <= reach }.count
+        own.pending.removeFirst(count)
+        syncedEntry.add(count, ordering: .releasing)
+      }
+      return own.hasPassedAnswers
     }
-    if hasLongFiles.load(ordering: .relaxed) { activate() }
+    if hasPassedAnswers || hasLongFiles.load(ordering: .relaxed) { activate() }
   }
 
   // MARK: Results

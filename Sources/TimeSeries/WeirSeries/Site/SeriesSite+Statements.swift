@@ -49,6 +49,7 @@ extension SeriesSite: TimeSeriesStatements {
     if case .maintainDatabase(let maintenance) = statement.kind, maintenance.work != .alter {
       _ = try runAlone(statement, variables, in: session)
       try flush(maintenance.database.seriesText, compacts: maintenance.work == .compact)
+      if maintenance.work == .compact { try session.site.services.didErase(nil) }
       return .missing
     }
     guard case .createStream(let create) = statement.kind, let mirror = try StreamMirror(for: create, self, session)
