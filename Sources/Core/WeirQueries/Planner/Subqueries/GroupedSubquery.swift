@@ -69,10 +69,11 @@ final class GroupedSubquery {
       none.count == 1
     else { return nil }
     keys = columns.dropLast()
-    // A query by itself counts the rows of a table on disk as LONG.
+    // A query by itself counts the rows of a table on disk as LONG. The layout of a subquery says less: it has the
+    // types of the first query of a union, which a later one may widen.
     let found = columns[keys.count]
-    values = try found.type == .long && none.type == .int ? found.cast(to: .int) : found
-    // The layout of a union has the types of its first query, which a later one may widen.
+    let isTable: Bool = if case .subquery = query.source.kind { false } else { true }
+    values = try isTable && found.type == .long && none.type == .int ? found.cast(to: .int) : found
     let isWidened: Bool = none.isNull(at: 0) && values.type != .void
     empty = EmbeddedValue(try (isWidened ? values.gather([-1]) : none).cell(at: 0))
   }
