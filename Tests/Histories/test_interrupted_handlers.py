@@ -99,6 +99,9 @@ HANDLERS["whole tables"] = """a = sum((t + 1).v); b = sum((-t).k); c = size(unio
 add(t, rows.k, rows.v); d.append!(rows); add(second(), 0..3, [a, b, c, size(d)])"""
 HANDLERS["data sources"] = """counts = mr(sqlDS(<select * from t>), size, (a, b) -> a + b)
 add(t, [0] <- rows.k, [0l] <- rows.v); add(second(), [0], [counts])"""
+HANDLERS["new partition"] = """unused = mr(sqlDS(<select * from t where k = 5>), size)
+counts = mr(sqlDS(<select * from t where k = 0>), part -> 10 * size(part))
+add(t, [0] <- rows.k, [0l] <- rows.v); add(second(), [0], [counts[0]])"""
 HANDLERS["first count"] = "n = exec count(*) from t; add(t, rows.k, rows.v); add(second(), [0], [n])"
 HANDLERS["new keys"] = """for (x in rows.k % 3 + 1) { n = tableInsert(t, x, 1); pause(); add(second(), [x], [n]) }"""
 HANDLERS["new keys by name"] = HANDLERS["new keys"].replace("tableInsert(t,", 'tableInsert("kept",')
@@ -211,7 +214,8 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     [("indices", "stream"), ("indices", "queued"), ("new keys", "keyed")]
     + [("mask", "stream"), ("all rows", "stream"), ("all rows", "mvcc")]
     + [("matched delete", "mvcc"), ("matched delete", "dfs"), ("ids kept in a variable", "queued")]
-    + [("new keys by name", "keyed"), ("whole tables", "mvcc"), ("whole tables", "stream"), ("data sources", "dfs")],
+    + [("new keys by name", "keyed"), ("whole tables", "mvcc"), ("whole tables", "stream"), ("data sources", "dfs")]
+    + [("new partition", "dfs")],
 )
 def test_the_reads_of_each_kind_of_table(handler: str, target: str) -> None:
     expected, pause_count = play(handler, target, "graph", None)

@@ -117,6 +117,9 @@ package final class RecordedRead {
   /// A hash of an argument that is the same in a replay. It looks only at the ends of columns, and not into objects
   /// that others may change.
   package static func digest(_ value: borrowing Cell) -> UInt64 {
+    if let tuple = value.tuple, tuple.count > 0, let source = tuple.cell(at: 0).dataSource {
+      return WriteMark.key(source.code.displayText)
+    }
     if let vector = value.vector { return vector.storage.isNested ? 0 : digest([vector]) }
     if let table = value.table { return table.isPrivate ? digest(table.unnotedSnapshot.columns) : 0 }
     return value.isMissing || value.isChain || value.isHeap && value.heapKind != .string ? 0 : WriteMark.key(value.text)

@@ -24,8 +24,8 @@ enum ChainEvaluation {
     }
     let overflows: Int = IntegerOverflow.count
     if frame.recordsReads {
-      if let earlier = try frame.session.earlierCopy(of: left) { left = earlier }
-      if let earlier = try frame.session.earlierCopy(of: right) { right = earlier }
+      if left.table != nil, let earlier = try frame.session.earlierCopy(of: left) { left = earlier }
+      if right.table != nil, let earlier = try frame.session.earlierCopy(of: right) { right = earlier }
     }
     let result: Cell = try OperatorKernel.apply(operation, left, right)
     if IntegerOverflow.count != overflows, result.isHeap, !left.elementType.isTemporal, !TrialRun.isUnderWay {

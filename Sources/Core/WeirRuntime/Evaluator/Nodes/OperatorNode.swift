@@ -151,7 +151,9 @@ final class NegateNode: Node {
     let scalar = NegateOperation.apply(loaded.raw)
     if scalar.tag != noFastPath { return Cell(owning: scalar) }
     var value = loaded.cell()
-    if frame.recordsReads, let earlier = try frame.session.earlierCopy(of: value) { value = earlier }
+    if frame.recordsReads, value.table != nil, let earlier = try frame.session.earlierCopy(of: value) {
+      value = earlier
+    }
     do { return try OperatorKernel.negate(value) } catch { throw placed(error) }
   }
 
