@@ -1,6 +1,7 @@
 """Where a Kafka job begins and goes on, and what it shows when it cannot read."""
 
 import json
+import shutil
 import signal
 import socket
 import threading
@@ -220,6 +221,42 @@ def store(rows) {{
     session.run(start.replace("PAUSE", "0"))
     eventually(lambda: 3 in session.run("exec id from copies"))
     assert list(session.run("exec id from copies")) == list(session.run("exec id from seen")) == [1, 2, 3]
+
+
+STORED = """if (not existsDatabase("dfs://d")) {
+  first = table([-1l] as id, ["a secret name"] as name)
+  made = database("dfs://d", HASH, [LONG, 1]).createPartitionedTable(first, `t, `id).append!(first)
+}
+def target(): loadTable("dfs://d", `t)
+def store(rows) { names = exec name from target(); target().append!(select id, "x" as name from rows) }
+"""
+
+
+def test_single_messages_count_once_without_their_journal(cluster, server, tmp_path):
+    """Another node has the table, but not the journal."""
+    text = STORED + job(cluster, "", "store", PARSER, auto_commit_interval_ms="600000")
+    for number in (1, 2):
+        cluster.send("t", texts([number]))
+        session = client(server.start(*allowing(tmp_path, *cluster.ports)))
+        session.run(text)
+        eventually(lambda last=number, own=session: last in own.run("exec id from target()"))
+        assert list(session.run("exec id from target()")) == [-1, *range(1, number + 1)]
+        server.stop(signal.SIGKILL)
+        (journal,) = tmp_path.glob("home/**/batches-*.rounds")
+        shutil.rmtree(journal)
+
+
+def test_the_end_of_a_job_erases_the_answers_of_its_reads(cluster, server, tmp_path):
+    def has_secret():
+        return any(b"a secret name" in path.read_bytes() for path in tmp_path.glob("home/**/*.rounds/*"))
+
+    cluster.send("t", texts([1, 2]))
+    session = client(server.start(*allowing(tmp_path, *cluster.ports)))
+    session.run(STORED + job(cluster, "", "store", PARSER, auto_commit_interval_ms="600000"))
+    eventually(lambda: 2 in session.run("exec id from target()"))
+    assert has_secret()
+    session.run("kafka::cancelSubJob(job)")
+    assert not has_secret()
 
 
 def test_a_job_that_cannot_read_says_so_until_it_can(cluster, server, tmp_path):

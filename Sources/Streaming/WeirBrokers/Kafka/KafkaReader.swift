@@ -523,7 +523,14 @@ final class KafkaReader: MessageBroker, @unchecked Sendable {
     offerOffsets()
     let entries: [PartitionOffset] = durableOffsets
     guard starts.commits, !entries.isEmpty else { return }
-    do { try consumer.commit(entries) } catch {
+    do {
+      try consumer.commit(entries)
+      for entry in entries {
+        let progress: MessageSource.Progress? = partition(entry.key)?.source.progress
+        progress?.didCommit(entry.offset)
+        try progress?.journal?.eraseAnswers()
+      }
+    } catch {
       let text: String = "its offsets are not committed: \(ScriptError(error, at: .none).text)"
       // A later commit makes up for it, unless this is the last one.
       if isStopping.load(ordering: .relaxed) { log.notify("has ended, and \(text)") }

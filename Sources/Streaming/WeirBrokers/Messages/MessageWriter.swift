@@ -201,7 +201,9 @@ final class MessageWriter: @unchecked Sendable {
         let progress: MessageSource.Progress = source.progress
         progress.journal =
           try progress.journal
-          ?? BatchJournal(name, writer: source.writer, runsScript: target.function != nil, in: session)
+          ?? BatchJournal(
+            name, writer: source.writer, runsScript: target.function != nil, isByMessage: parser?.takesBatches != true,
+            in: session)
         end = progress.journal?.endOfBatch(at: Int(first))
       }
     }

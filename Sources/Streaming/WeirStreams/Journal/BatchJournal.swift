@@ -14,6 +14,8 @@ package final class BatchJournal: @unchecked Sendable {
   private let journal: PipelineJournal
   private let writer: UInt64
   private let runsScript: Bool
+  /// Whether each batch is one message. Its offset then marks its changes, so that any node recognises them.
+  private let isByMessage: Bool
   /// The batch that has met a passing failure, and whose round the next attempt repeats.
   private var unfinished: (offsets: Range<Int>, number: Int)?
 
@@ -21,13 +23,19 @@ package final class BatchJournal: @unchecked Sendable {
   ///   - name: the same in each run.
   ///   - writer: changes when the reader does not go on where it has stopped.
   /// - Throws: `.io`
-  package init(_ name: String, writer: UInt64, runsScript: Bool, in session: SessionContext) throws {
+  package init(_ name: String, writer: UInt64, runsScript: Bool, isByMessage: Bool, in session: SessionContext) throws {
     let file: String = "batches-" + String(WriteMark.key(name), radix: 16) + JournalFiles.ending
     let directory: String = FilePath.join(session.site.settings.offsetDirectory, file)
     journal = try PipelineJournal(of: name, in: directory, after: nil, try StreamHub.of(session))
     self.writer = writer
     self.runsScript = runsScript
-    if journal.recorded.contains(where: { $0.start.key != writer }) { journal.startAfresh() }
+    self.isByMessage = isByMessage
+    // A table may well have later messages than this journal knows.
+    journal.hasReportedPosition.store(isByMessage, ordering: .relaxed)
+    let isForeign: (RecordedRound) -> Bool = {
+      $0.start.key != writer || isByMessage != ($0.start.round == $0.start.offsets.upperBound)
+    }
+    if journal.recorded.contains(where: isForeign) { journal.startAfresh() }
   }
 
   deinit { journal.abandon() }
@@ -47,7 +55,9 @@ package final class BatchJournal: @unchecked Sendable {
     _ offsets: Range<Int>, in session: SessionContext, isPassing: (any Error) -> Bool, _ body: () throws -> Void
   ) throws {
     let round: WriteRound
-    if let earlier = unfinished.take(), earlier.offsets == offsets {
+    if isByMessage {
+      round = begin(message: offsets)
+    } else if let earlier = unfinished.take(), earlier.offsets == offsets {
       round = WriteRound(earlier.number, of: journal.id, in: journal, runsScript: runsScript, history: .begun)
     } else if endOfBatch(at: offsets.lowerBound) == nil {
       round = journal.begin(rows: offsets, of: writer, runsScript: runsScript) { _ in [] }
@@ -71,6 +81,22 @@ package final class BatchJournal: @unchecked Sendable {
       throw error
     }
   }
+
+  private func begin(message offsets: Range<Int>) -> WriteRound {
+    let isRepeated: Bool = unfinished.take()?.offsets == offsets
+    var notes: [UInt64: [UInt8]] = [:]
+    // The entry of a message before the recorded ones would replace them, so it gets none.
+    if !isRepeated, endOfBatch(at: offsets.lowerBound) == nil {
+      journal.begin(offsets, of: writer, as: offsets.upperBound)
+    } else if journal.recorded.first?.start.offsets == offsets {
+      notes = journal.recorded.removeFirst().notes
+    }
+    return WriteRound(offsets.upperBound, of: writer, in: journal, history: .begun, notes: notes)
+  }
+
+  /// Erases the answers of the passed batches now.
+  /// - Throws: `.interrupted`
+  package func eraseAnswers() throws { try journal.eraseAnswers() }
 
   /// Returns when the results so far are durable.
   /// - Throws: `.io`, `.interrupted`
