@@ -78,7 +78,7 @@ extension SessionContext {
 
   /// Has journals erase their copies of the values that a statement has removed from a table.
   package func didErase(from table: borrowing Cell) throws {
-    if let stored = table.databaseTable { try site.services.didErase(stored.target) }
+    if matchedRowCount > 0, let stored = table.databaseTable { try site.services.didErase(stored.target) }
   }
 
   /// Runs an `update` or a `delete`, and sets `matchedRowCount` also if a table skips it.

@@ -103,7 +103,9 @@ extension StreamHub {
 
   /// A handler or a transaction leaves the answers to the next checkpoint.
   package func didErase(_ target: StoredTarget?) throws {
-    guard Self.mayAwaitHandlers, journals.all.contains(where: { $0.holdsAnswers(of: target) }) else { return }
+    guard Self.mayAwaitHandlers, WriteRound.ofTask == nil,
+      journals.all.contains(where: { $0.holdsAnswers(of: target) })
+    else { return }
     try finishRounds { $0.holdsAnswers(of: target) }
   }
 

@@ -75,7 +75,6 @@ struct RecordedRound {
   var start: JournalEntry
   var turns: JournalEntry?
   var notes: [UInt64: [UInt8]] = [:]
-  var hasAnswers: Bool = false
 }
 
 extension [RecordedRound] {
@@ -90,9 +89,7 @@ extension [RecordedRound] {
     switch entry.kind {
     case .end: self[index].start.isFinished = true
     case .turns: self[index].turns = entry
-    default:
-      self[index].notes[entry.key] = entry.bytes
-      if entry.kind == .answer { self[index].hasAnswers = true }
+    default: self[index].notes[entry.key] = entry.bytes
     }
   }
 }

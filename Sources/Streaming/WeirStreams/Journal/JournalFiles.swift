@@ -15,6 +15,8 @@ package final class JournalFiles {
   /// The records that a replay may need, oldest first.
   private var records: [(offset: Int, reach: Int, byteCount: Int)] = []
   private(set) var byteCount: Int = 0
+  /// Whether `read` has found an answer, also one of a round that a later entry has replaced.
+  private(set) var hadAnswers: Bool = false
 
   /// Whether a whole file may be needless.
   var isLong: Bool { byteCount > Self.fileBytes }
@@ -40,6 +42,7 @@ package final class JournalFiles {
     var rounds: [RecordedRound] = []
     try forEachRecord { record, id, entries in
       writer = id
+      if entries.contains(where: { $0.kind == .answer }) { hadAnswers = true }
       for entry in entries { rounds.add(entry) }
       note(record.firstOffset, reach: rounds.last.map { reach($0.start) } ?? 0, byteCount: record.bytes.count)
     }

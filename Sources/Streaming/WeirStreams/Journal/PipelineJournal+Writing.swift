@@ -165,6 +165,7 @@ extension PipelineJournal {
       }
     }
     syncedEntry.store(.max / 2, ordering: .releasing)
+    state.withLock { $0.firstAnswer = .max }
     forgetReceipts()
     for table in state.withLock({ $0.queued }) { table.queue?.noteJournal(self, failure: nil) }
     writer.retries.cancel(part)

@@ -66,7 +66,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   private let neededEntry: Atomic<Int> = Atomic(0)
   private let hasWaited: Atomic<Bool> = Atomic(false)
   private let hasUnsyncedResults: Atomic<Bool> = Atomic(false)
-  private let hasReportedPosition: Atomic<Bool> = Atomic(false)
+  let hasReportedPosition: Atomic<Bool> = Atomic(false)
 
   // The variables of the writer's thread.
   let writing: RecursiveLock = RecursiveLock()
@@ -115,7 +115,7 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     state.withLock {
       $0.reach = checkpoint ?? -1
       $0.passed = checkpoint ?? -1
-      $0.firstAnswer = rounds.first(where: \.hasAnswers)?.start.reach(isOfSubscription: checkpoint == nil) ?? .max
+      if files.hadAnswers { $0.firstAnswer = -1 }
     }
     hub.journals.add(self)
   }
@@ -172,6 +172,15 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
       for (index, later) in planned.enumerated() { add(entry(later, number + 1 + index), isStart: false) }
     }
     return WriteRound(number, of: id, in: self, runsScript: runsScript)
+  }
+
+  /// Begins a round whose marks do not depend on the journal, so that only its notes have to precede its results.
+  func begin(_ offsets: Range<Int>, of source: UInt64, as number: Int) {
+    state.withLock { own in
+      own.reach = offsets.upperBound - 1
+      own.pending.append(JournalEntry(kind: .rows, round: number, key: source, offsets: offsets, reach: own.reach))
+      own.entryCount += 1
+    }
   }
 
   func begin(call step: UInt64, with bytes: [UInt8]) -> WriteRound {
