@@ -109,7 +109,7 @@ final class EntrySelection {
       try warn(.takenEntries, "the call skips \(phrase(skippedCount)) that \(graph) has already taken", hint)
     }
     if hiddenCount > 0 {
-      let text: String = "\(graph) also owes \(phrase(hiddenCount)) before the cache of its table, which no query sees"
+      let text: String = "\(graph) also owes \(phrase(hiddenCount)) before the cache of its table, which are not sent"
       try warn(.owedEntries, text, hint)
     }
   }
