@@ -56,7 +56,9 @@ struct WrittenDate {
     let formats: [String] = WrittenDate.formats.indices.filter { fitting >> UInt128($0) & 1 == 1 }
       .map { WrittenDate.formats[$0] }
     guard fitting & WrittenDate.shortYearBits != 0 else { return formats }
-    return formats.map { $0.split(separator: "y", omittingEmptySubsequences: false) }
-      .map { $0[0] + "yy" + $0[$0.count - 1] }
+    return formats.map { format in
+      let parts: [Substring] = format.split(separator: "y", omittingEmptySubsequences: false)
+      return "\(parts[0])yy\(parts[parts.count - 1])"
+    }
   }
 }

@@ -19,7 +19,9 @@ package enum LineNumber {
   package static let least: Int = 1 << 62
 
   package static func first(atMicrosecond time: Int64) -> Int {
-    least + Int(min(max(0, time), 1 << 52 - 1 << 40)) << 10
+    let latest: Int64 = 1 << 52 - 1 << 40
+    let bounded: Int = Int(min(max(0, time), latest))
+    return least + bounded << 10
   }
   package static func microsecond(of number: Int) -> Int64 { Int64((number - least) >> 10) }
 }

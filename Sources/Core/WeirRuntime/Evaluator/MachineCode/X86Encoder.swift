@@ -158,7 +158,9 @@ package struct X86Encoder {
     let (flags, map) = (UInt8(form.rawValue >> 12), UInt8(form.rawValue >> 8 & 3))
     append(0xC4)
     append(Int(~Self.extensions(register.number, operand) << 5 | map))
-    append(Int((flags & 2) << 6 | (~left.number & 15) << 3 | (flags & 1) << 2 | 1))
+    let sizes: UInt8 = (flags & 2) << 6 | (flags & 1) << 2
+    let input: UInt8 = (~left.number & 15) << 3
+    append(Int(sizes | input | 1))
     append(Int(form.rawValue & 0xFF))
     appendOperands(register.number, operand)
     if form == .spreadLast || form == .compareNotGreater { append(form == .spreadLast ? 0xFF : 0x1A) }
