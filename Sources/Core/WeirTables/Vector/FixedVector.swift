@@ -206,8 +206,8 @@ package final class FixedVector: Vector, @unchecked Sendable {
   @inline(__always)
   private var fillsOwnBuffer: Bool { raw == buffer.base && buffer.used == count && isKnownUniquelyReferenced(&buffer) }
 
-  /// For machine code that appends: the most elements that fit, and the addresses of `count` and `Buffer.used`, which it
-  /// has to raise. They hold until the vector is changed or copied in another way.
+  /// For machine code that appends: the most elements that fit, and the addresses of `count` and `Buffer.used`, which
+  /// it has to raise. They hold until the vector is changed or copied in another way.
   package var roomInPlace: (capacity: Int, count: UnsafeMutableRawPointer?, used: UnsafeMutableRawPointer?)? {
     guard fillsOwnBuffer else { return nil }
     return (capacity, withUnsafeMutablePointer(to: &count) { UnsafeMutableRawPointer($0) }, buffer.usedAddress)

@@ -26,7 +26,7 @@ final class LoopTranslator {
     let offsets: [Int]
   }
 
-  /// The words of the data that the code writes: `creditChange`, a copy of each register, `unusedTurns` and `firstTurn`.
+  /// The words that the code writes: `creditChange`, a copy of each register, `unusedTurns` and `firstTurn`.
   private static let scratchWordCount: Int = 35
   /// After so many passes, a node with a late path assumes no facts.
   private static let hopefulPassCount: Int = 6
