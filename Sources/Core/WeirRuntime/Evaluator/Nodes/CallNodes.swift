@@ -296,12 +296,24 @@ final class ScriptCallNode: Node {
       for index in 0..<taken where mutable[index] { arguments[index].restore(frame, from: locals + index + 1) }
     }
     while taken < arguments.count {
-      if mutable[taken] { try arguments[taken].take(frame, into: locals + taken + 1) }
+      do { if mutable[taken] { try arguments[taken].take(frame, into: locals + taken + 1) } } catch {
+        throw repeatedVariable(at: taken) ?? error
+      }
       taken += 1
     }
     let result = try function.run(inner)
     for index in 0..<taken where mutable[index] { try arguments[index].commit(locals + index + 1) }
     return result
+  }
+
+  /// The error for an argument whose variable has already been moved into an earlier parameter; nil for any other.
+  private func repeatedVariable(at index: Int) -> ScriptError? {
+    let nodes: [Node] = argumentNodes
+    let names: [String?] = nodes.map { ($0 as? LocalNode)?.name ?? ($0 as? GlobalNode)?.name }
+    guard let name = names[index], (0..<index).contains(where: { mutable[$0] && names[$0] == name }) else { return nil }
+    return ScriptError(
+      .arguments, "`\(name)` goes to two `mutable` parameters of \(function.name)", at: nodes[index].span,
+      hint: "pass a copy to one of them")
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {
