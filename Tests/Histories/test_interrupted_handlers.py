@@ -97,6 +97,15 @@ local = select * from rows; local.append!(t); both = unionAll(rows, t)
 add(t, rows.k, rows.v); add(second(), 0..2, [n, size(local), size(both)])"""
 HANDLERS["whole tables"] = """a = sum((t + 1).v); b = sum((-t).k); c = size(unionAll([t, rows])); d = keyedTable(`k, t)
 add(t, rows.k, rows.v); d.append!(rows); add(second(), 0..3, [a, b, c, size(d)])"""
+HANDLERS["other operators"] = """a = size((!t).k); b = sum((0 <= t < 100).v); c = 1; c += t
+d = [1, "a"]; d[0] *= t; e = dict(STRING, ANY); e["x"] = 1; e.x += t
+add(t, rows.k, rows.v); add(second(), 0..4, [a, b, sum(c.v), sum(d[0].v), sum(e.x.v)])"""
+HANDLERS["tables beside the target"] = """both = [t, table(1:0, `k`v, [INT, LONG]), streamTable(1:0, `k`v, [INT, LONG])]
+for (i in 1 2) tableInsert(at(both, i), rows)
+tableInsert(tail(both, 2)[0], rows); tableInsert(take(at(both, [1]), 1)[0], rows)
+add(t, rows.k, rows.v); add(second(), 1 2, [size(both[1]), size(both[2])])"""
+HANDLERS["copies"] = """a = streamTable(t); b = keyedStreamTable(`k, t); c = mvccTable(t); add(t, rows.k, rows.v)
+b.append!(table([1, 5] as k, [0l, 0l] as v)); add(second(), 0..2, [size(a), sum(b["v"]), size(c)])"""
 HANDLERS["data sources"] = """counts = mr(sqlDS(<select * from t>), size, (a, b) -> a + b)
 add(t, [0] <- rows.k, [0l] <- rows.v); add(second(), [0], [counts])"""
 HANDLERS["new partition"] = """unused = mr(sqlDS(<select * from t where k = 5>), size)
@@ -215,7 +224,8 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     + [("mask", "stream"), ("all rows", "stream"), ("all rows", "mvcc")]
     + [("matched delete", "mvcc"), ("matched delete", "dfs"), ("ids kept in a variable", "queued")]
     + [("new keys by name", "keyed"), ("whole tables", "mvcc"), ("whole tables", "stream"), ("data sources", "dfs")]
-    + [("new partition", "dfs")],
+    + [("new partition", "dfs"), ("other operators", "stream"), ("copies", "stream")]
+    + [("tables beside the target", "mvcc")],
 )
 def test_the_reads_of_each_kind_of_table(handler: str, target: str) -> None:
     expected, pause_count = play(handler, target, "graph", None)

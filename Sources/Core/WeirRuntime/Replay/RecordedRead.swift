@@ -24,6 +24,8 @@ package final class RecordedRead {
   private var tables: [ObjectIdentifier] = []
   /// The columns of the tables in memory that a join function has opened.
   private var otherTables: [[Vector]] = []
+  /// The tables among the arguments of a built-in. An answer that is one of them has to stay that object.
+  var givenTables: Set<ObjectIdentifier> = []
   private var streamEnds: [(table: Table, offset: Int)] = []
 
   /// - Parameter describe: returns a hash of the read's text and arguments. A replay that reads something else thus
@@ -85,17 +87,19 @@ package final class RecordedRead {
 
   /// - Returns: nil if the earlier run has no answer. The present one is then recorded.
   private func recordedValue(for value: borrowing Cell) throws -> Cell? {
-    // A saved table has no key, so it takes that of the present answer.
-    let keyed: Table? = value.table.flatMap { $0.kind.overwrites && !$0.isShared && $0.sink == nil ? $0 : nil }
+    // A saved table has no kind and no key, so it takes those of the present answer.
+    let model: Table? = value.table.flatMap {
+      $0.isOwn && $0.kind != .regular && !givenTables.contains(ObjectIdentifier($0)) ? $0 : nil
+    }
     var plain: Cell = value.copy()
-    if let keyed { plain = .table(Table(keyed.snapshot)) }
-    guard try plain.isPlainData() else { return nil }
+    if let model { plain = .table(Table(model.snapshot)) }
+    guard try plain.isPlainData(beside: givenTables) else { return nil }
     guard let recorded = try recordedValue() else {
       try record(plain)
       return nil
     }
-    guard let keyed, let rows = recorded.table?.snapshot else { return recorded }
-    return .table(Table(rows, kind: keyed.kind, key: keyed.key))
+    guard let model, let rows = recorded.table?.snapshot else { return recorded }
+    return .table(model.alike(with: rows))
   }
 
   /// Whether the journal would take a value of these tables.
@@ -136,7 +140,10 @@ extension Table {
   /// The object that stands for it in a `RecordedRead`; nil for a table in memory.
   var store: AnyObject? { replicator?.groupIdentity ?? sink.flatMap { $0.isDurable ? $0 : nil } }
 
-  fileprivate var isPrivate: Bool { kind == .regular && !isShared && sink == nil }
+  /// Whether only the script that holds it changes it.
+  fileprivate var isOwn: Bool { kind != .cached && !isShared && sink == nil && replicator == nil }
+
+  fileprivate var isPrivate: Bool { kind == .regular && isOwn }
 }
 
 extension Cell {
@@ -149,19 +156,26 @@ extension Cell {
 
   var mayHaveStores: Bool { heapKind == .table || heapKind == .resource || tuple != nil }
 
-  /// The `store` of a table or a data source, or those of a tuple of them.
-  func stores(in session: SessionContext) -> [AnyObject] {
-    guard let tuple else { return store(in: session).map { [$0] } ?? [] }
-    let members: Range<Int> = (0..<tuple.count).prefix { [.table, .resource].contains(tuple.cell(at: $0).heapKind) }
-    return members.compactMap { tuple.cell(at: $0).store(in: session) }
+  /// Calls `body` with this value, or with the tables and resources with which a tuple begins. The first other member
+  /// ends the search, so that a call does not pay for the length of a tuple of data.
+  func forEachTable(_ body: (borrowing Cell) -> Void) {
+    guard let tuple else { return body(self) }
+    for index in 0..<tuple.count {
+      guard [.table, .resource].contains(tuple.cell(at: index).heapKind) else { return }
+      tuple.withCell(index, body)
+    }
   }
 
   /// Whether a copy can take its place. A script may write to a stored table that a tuple holds.
-  func isPlainData() throws -> Bool {
+  /// - Parameter given: the tables that the script has already, to which it may write too.
+  func isPlainData(beside given: Set<ObjectIdentifier> = []) throws -> Bool {
+    func isPlain(_ vector: Vector) throws -> Bool { try Cell.vector(vector).isPlainData(beside: given) }
     try ValueWalk.check()
-    if let table { return try table.isPrivate && table.columns.allSatisfy { try Cell.vector($0).isPlainData() } }
-    if let dictionary { return try !dictionary.isShared && Cell.vector(try dictionary.values).isPlainData() }
-    if let tuple { return try (0..<tuple.count).allSatisfy { try tuple.cell(at: $0).isPlainData() } }
+    if let table {
+      return try table.isPrivate && !given.contains(ObjectIdentifier(table)) && table.columns.allSatisfy(isPlain)
+    }
+    if let dictionary { return try !dictionary.isShared && isPlain(try dictionary.values) }
+    if let tuple { return try (0..<tuple.count).allSatisfy { try tuple.cell(at: $0).isPlainData(beside: given) } }
     return !isChain && ![.function, .code, .instance, .resource].contains(heapKind)
   }
 }

@@ -24,6 +24,26 @@ extension Frame {
     return own === read ? try query() : try own.answer(in: session, query)
   }
 
+  /// What an operator takes for a value: the value itself, or the recorded rows of a stored table.
+  @inline(__always)
+  func operand(_ value: consuming Cell) throws -> Cell {
+    guard recordsReads, value.heapKind == .table, let earlier = try session.earlierCopy(of: value) else { return value }
+    return earlier
+  }
+
+  /// `OperatorKernel.apply` on the `operand` of each value.
+  @inline(__always)
+  func combine(_ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell) throws -> Cell {
+    try recordsReads ? combineRecorded(operation, left, right) : OperatorKernel.apply(operation, left, right)
+  }
+
+  @inline(never)
+  private func combineRecorded(
+    _ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell
+  ) throws -> Cell {
+    try OperatorKernel.apply(operation, operand(left.copy()), operand(right.copy()))
+  }
+
   /// Takes columns, rows or a cell from a value.
   /// - Returns: nil, with nothing done, unless it is a stored table.
   @inline(never)
@@ -110,9 +130,18 @@ extension Call {
     let startsWork: Bool =
       function.declaration.stability == .volatile && self[0].tuple == nil
       && (0..<count).contains { self[$0].heapKind == .function }
-    let stores: [AnyObject] = (0..<count).flatMap { self[$0].stores(in: session) }
+    let session: SessionContext = session
+    var stores: [AnyObject] = []
+    var given: [ObjectIdentifier] = []
+    for index in 0..<count {
+      self[index].forEachTable { value in
+        if let store = value.store(in: session) { stores.append(store) }
+        if let table = value.table { given.append(ObjectIdentifier(table)) }
+      }
+    }
     guard !stores.isEmpty, !startsWork, let read = session.read(name, arguments, count: count) else { return nil }
     for store in stores { read.note(store) }
+    read.givenTables = Set(given)
     return try read.answer(in: session) { try evaluate(self) }
   }
 

@@ -702,4 +702,9 @@ package final class Table: HeapObject, Sendable {
   }
 
   func copyOfRows() -> Table { copyOfRows { $0.sharingHeader() } }
+
+  /// A table in memory of the same kind and with the same constraints.
+  package func alike(with rows: TableSnapshot) -> Table {
+    Table(rows, kind: kind, key: key, withoutNulls: withoutNulls)
+  }
 }

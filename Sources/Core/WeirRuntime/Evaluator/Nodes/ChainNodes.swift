@@ -23,11 +23,7 @@ enum ChainEvaluation {
       return try apply(operation, left.withoutChain(threads), right.withoutChain(threads), frame, false, at: span)
     }
     let overflows: Int = IntegerOverflow.count
-    if frame.recordsReads {
-      if left.table != nil, let earlier = try frame.session.earlierCopy(of: left) { left = earlier }
-      if right.table != nil, let earlier = try frame.session.earlierCopy(of: right) { right = earlier }
-    }
-    let result: Cell = try OperatorKernel.apply(operation, left, right)
+    let result: Cell = try frame.combine(operation, left, right)
     if IntegerOverflow.count != overflows, result.isHeap, !left.elementType.isTemporal, !TrialRun.isUnderWay {
       try frame.session.noteOverflow(result.elementType, at: span)
     }

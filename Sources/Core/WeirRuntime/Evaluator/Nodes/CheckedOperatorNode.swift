@@ -51,7 +51,7 @@ final class CheckedOperatorNode: Node {
       let x: Cell = try first.withoutChain(threads)
       let y: Cell = try second.withoutChain(threads)
       let overflows: Int = IntegerOverflow.count
-      let result: Cell = try OperatorKernel.apply(operation, x, y)
+      let result: Cell = try frame.combine(operation, x, y)
       if IntegerOverflow.count != overflows { try judge(x, y, result, frame) }
       return result
     } catch { throw placed(error) }

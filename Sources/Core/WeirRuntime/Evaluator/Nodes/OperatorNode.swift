@@ -21,7 +21,7 @@ final class ComparisonChainNode: Node {
       try DateComparison.check(link.operation, left, leftNode, right, link.operand, frame)
       leftNode = link.operand
       do {
-        let comparison = try OperatorKernel.apply(link.operation, left, right)
+        let comparison = try frame.combine(link.operation, left, right)
         if let previous = result.take() {
           result = try OperatorKernel.apply(.and, previous, comparison)
         } else {
@@ -150,11 +150,7 @@ final class NegateNode: Node {
     let loaded = try operand.load(frame)
     let scalar = NegateOperation.apply(loaded.raw)
     if scalar.tag != noFastPath { return Cell(owning: scalar) }
-    var value = loaded.cell()
-    if frame.recordsReads, value.table != nil, let earlier = try frame.session.earlierCopy(of: value) {
-      value = earlier
-    }
-    do { return try OperatorKernel.negate(value) } catch { throw placed(error) }
+    do { return try OperatorKernel.negate(frame.operand(loaded.cell())) } catch { throw placed(error) }
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {
@@ -173,7 +169,7 @@ final class NotNode: Node {
   override func eval(_ frame: Frame) throws -> Cell {
     let value = try operand.eval(frame)
     if value.raw.isTrueOrFalse { return .bool(value.bits == 0) }
-    do { return try OperatorKernel.not(value) } catch { throw placed(error) }
+    do { return try OperatorKernel.not(frame.operand(value)) } catch { throw placed(error) }
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {

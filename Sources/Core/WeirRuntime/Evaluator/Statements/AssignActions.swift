@@ -73,7 +73,7 @@ final class ExtendAction: AssignAction {
       text = place.cell(frame).pointee.copy()
     }
     for (index, sum) in sums.enumerated() {
-      do { text = try OperatorKernel.apply(.add, text, slab[index]) } catch { throw sum.placed(error) }
+      do { text = try frame.combine(.add, text, slab[index]) } catch { throw sum.placed(error) }
     }
     try place.assign(frame, text)
     return .normal
@@ -153,7 +153,7 @@ final class UpdateAction: Action {
       {
         return
       }
-      cell.pointee = try OperatorKernel.apply(operation, cell.pointee, operand)
+      cell.pointee = try frame.combine(operation, cell.pointee, operand)
     } catch { throw placed(error) }
   }
 }
@@ -241,7 +241,7 @@ indirect enum AssignmentTarget {
       case .member(let container, let name, let outer):
         let object = try container.eval(frame)
         frame.willStore(at: span)
-        try assign(object, name, at: container.span, value, operation)
+        try assign(object, name, frame, at: container.span, value, operation)
         try AssignmentTarget.writeBack(object, to: outer, frame, at: span)
       }
     } catch { throw ScriptError(error, at: span) }
@@ -291,7 +291,7 @@ indirect enum AssignmentTarget {
   private func assign(_ place: Place, _ frame: Frame, _ value: borrowing Cell, _ operation: BinaryOperation?) throws {
     guard let operation else { return try place.assign(frame, value.copiedForAssignment()) }
     let cell = place.cell(frame)
-    cell.pointee = try OperatorKernel.apply(operation, cell.pointee, value)
+    cell.pointee = try frame.combine(operation, cell.pointee, value)
   }
 
   private func assign(
@@ -305,7 +305,7 @@ indirect enum AssignmentTarget {
       return try ElementChange.run(on: object) {
         let value =
           try operation.map {
-            try OperatorKernel.apply($0, try Indexing.read(object, indexes: slab.cells, count: slab.count), value)
+            try frame.combine($0, try Indexing.read(object, indexes: slab.cells, count: slab.count), value)
           } ?? value.copy()
         try Indexing.write(object, indexes: slab.cells, count: slab.count, value)
       }
@@ -322,7 +322,7 @@ indirect enum AssignmentTarget {
       if let operation {
         try ElementChange.run(on: object) {
           try Indexing.write(
-            object, index, try OperatorKernel.apply(operation, try Indexing.read(object, index), value))
+            object, index, try frame.combine(operation, try Indexing.read(object, index), value))
         }
       } else {
         try Indexing.write(object, index, value)
@@ -340,12 +340,12 @@ indirect enum AssignmentTarget {
       let column = try CodeIndex.resolved(second.copy(), of: object, frame.session)
       guard let operation else { return try Indexing.write(object, row, column, value) }
       try Indexing.write(
-        object, row, column, try OperatorKernel.apply(operation, try Indexing.read(object, row, column), value))
+        object, row, column, try frame.combine(operation, try Indexing.read(object, row, column), value))
     }
   }
 
   private func assign(
-    _ object: borrowing Cell, _ name: String, at place: SourceSpan, _ value: borrowing Cell,
+    _ object: borrowing Cell, _ name: String, _ frame: Frame, at place: SourceSpan, _ value: borrowing Cell,
     _ operation: BinaryOperation?
   ) throws {
     if object.instance != nil {
@@ -362,7 +362,7 @@ indirect enum AssignmentTarget {
       guard let present = try Indexing.member(object, name) else {
         throw KernelError(.name, "there is no member `\(name)`")
       }
-      try Indexing.writeMember(object, name, try OperatorKernel.apply(operation, present, value))
+      try Indexing.writeMember(object, name, try frame.combine(operation, present, value))
     }
   }
 
@@ -502,7 +502,7 @@ final class VariableElementAction: Action {
       let object = cell.pointee.copy()
       try ElementChange.run(on: object) {
         try Indexing.write(
-          object, position, try OperatorKernel.apply(operation, try Indexing.read(object, position), newValue))
+          object, position, try frame.combine(operation, try Indexing.read(object, position), newValue))
       }
     } catch { throw placed(error) }
   }
