@@ -219,3 +219,20 @@ def test_a_blocked_writer_holds_a_backlog_back(tmp_path: Path) -> None:
     flushStreaming()
     [(exec count(*) from kept), getStreamGraphMeta().health[0]]"""
     assert run(tmp_path, script)[0] == '(1600001,"ok")'
+
+
+def test_an_engine_refuses_rows_that_a_replay_cannot_repeat(tmp_path: Path) -> None:
+    last_line, _ = run(
+        tmp_path,
+        """g = createStreamGraph("kinds")
+        g.source("ticks", `k`v, [INT, LONG]).map(rows -> table(rows.k as k, take((1, "a"), size(rows)) as v))
+          .reactiveStateEngine(<[k, cumcount(k) as n]>).setEngineName("counter").sink("counts")
+        g.submit()
+        def send(value) { useOrcaStreamEngine("counter", append!, table([1, 2] as k, (value, 1) as v)) }
+        try { send(sum) } catch (e) { failure = e[1] }
+        send("sum"); flushStreaming()
+        print(toStdJson([failure, exec n from orca_table.counts]))""",
+    )
+    failure, counts = json.loads(last_line)
+    assert "cannot store these rows" in failure
+    assert counts == [1, 2]

@@ -98,7 +98,7 @@ extension DeadLetters {
       encoder.add(step)
       encoder.add(UInt64(entries.count))
       for entry in entries { encoder.add(UInt64(entry.offset)) }
-      return try RoundRows.encoded(columns).map { encoder.bytes + $0 } ?? []
+      return try encoder.bytes + RoundRows.encoded(columns)
     }
     do { try owner.rounds.run(call: Self.resendingRound, with: bytes, send) } catch  where isTaken {
       failure = failure ?? error

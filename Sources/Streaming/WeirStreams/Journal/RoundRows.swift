@@ -7,14 +7,18 @@ enum RoundRows {
   /// Stands in place of the number of columns before a `SavedValue`, which can also hold columns of tuples.
   private static let savedMark: UInt32 = .max
 
-  /// - Returns: nil for values that only a running script has, such as functions. A replay leaves their round out.
-  static func encoded(_ columns: [Vector]) throws -> [UInt8]? {
+  /// - Throws: `.unsupported` for values that only a running script has, such as functions.
+  static func encoded(_ columns: [Vector]) throws -> [UInt8] {
     do {
       guard columns.contains(where: { $0.storage == .any }) else { return try SnapshotFile.encoded(columns) }
       var encoder: ByteEncoder = ByteEncoder()
       encoder.add(savedMark)
       return encoder.bytes + (try SavedValue.encode(.vector(AnyVector(vectors: columns))))
-    } catch let error as KernelError where error.kind == .unsupported { return nil }
+    } catch let error as KernelError where error.kind == .unsupported {
+      throw KernelError(
+        .unsupported, "the journal of the graph cannot store these rows, because \(error.text)",
+        hint: "append plain data to the engine, such as the name of a function")
+    }
   }
 
   /// - Throws: `.io`

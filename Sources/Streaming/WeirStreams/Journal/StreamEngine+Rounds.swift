@@ -11,10 +11,7 @@ extension StreamEngine {
     _ columns: [Vector], input: Int, writesResults: Bool, asRoundOf rounds: GraphRounds
   ) throws -> Int {
     var count: Int = 0
-    func bytes() throws -> [UInt8] {
-      guard let rows = try RoundRows.encoded(columns) else { return [.max] }
-      return [UInt8(input), writesResults ? 1 : 0] + rows
-    }
+    func bytes() throws -> [UInt8] { try [UInt8(input), writesResults ? 1 : 0] + RoundRows.encoded(columns) }
     try rounds.run(call: pipelineNode.key, with: bytes, as: pipelineNode) {
       count = try append(columns, input: input, writesResults: writesResults)
     }
