@@ -31,7 +31,7 @@ package struct SettingDeclaration: Sendable {
     Self("strictTradingCalendars", "false", "Whether a day after the last year of a trading calendar is an error."),
     Self("defaultEncoding", "UTF-8", "The [encoding](files.md#encodings) of data files without a byte order mark."),
     Self("verifyParquetChecksums", "true", "Whether a page of a Parquet file with a wrong checksum is an error."),
-    Self("closeWaitSeconds", "10", "How long closing a workspace in Python, C or Swift waits for jobs and handlers."),
+    Self("closeWaitSeconds", "10", "How long the end of a process or workspace waits for stalled jobs and queues."),
     Self(
       "outboundHosts", "",
       "The [hosts that Weir may connect to](connections.md#who-may-connect): `host:port,host,…`."),
