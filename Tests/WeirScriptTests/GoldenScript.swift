@@ -139,8 +139,10 @@ final class Player {
   }
 
   deinit {
-    // A queue that creates a file would keep the home from being removed. A script may have broken its disk.
-    if !host.isSimulated { try? session.site.services.writeQueuedRows() }
+    // A queue or a checkpoint that creates a file would keep the home from being removed.
+    guard !host.isSimulated else { return }
+    session.site.drain(waitsForJobs: false)
+    session.site.close()
   }
 
   /// Runs one unit and answers its output as the comment lines of a golden script. On a thread of its own, with the
