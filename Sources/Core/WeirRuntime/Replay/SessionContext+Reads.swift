@@ -24,7 +24,7 @@ extension Frame {
     return own === read ? try query() : try own.answer(in: session, query)
   }
 
-  /// What an operator takes for a value: the value itself, or the recorded rows of a stored table.
+  /// The operand for a value: the value itself, or the recorded rows of a stored table.
   @inline(__always)
   func operand(_ value: consuming Cell) throws -> Cell {
     guard recordsReads, value.heapKind == .table, let earlier = try session.earlierCopy(of: value) else { return value }
