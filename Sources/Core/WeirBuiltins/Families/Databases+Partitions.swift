@@ -8,11 +8,17 @@ extension StandardCatalog {
   static let databasesAndPartitions: [Builtin] = [
     Builtin("addValuePartitions(dbHandle, newValues, [level=0], [locations])") { call in
       let database = try DatabasePaths.database(call, 0)
-      return .int(try database.add(values: try call.vectorOrScalar(1), at: try call.int(2, default: 0)))
+      let (values, level): (Vector, Int) = (try call.vectorOrScalar(1), try call.int(2, default: 0))
+      let subject: String = "\(database.directory) \(level) \(WriteRound.checksum(of: [values]))"
+      return .int(try WriteRound.changingDefinition(subject, state: 0) { try database.add(values: values, at: level) })
     },
     Builtin("addRangePartitions(dbHandle, newRanges, [level=0], [locations])") { call in
       let database = try DatabasePaths.database(call, 0)
-      return .int(try database.add(borders: try call.vector(1), at: try call.int(2, default: 0)))
+      let (borders, level): (Vector, Int) = (try call.vector(1), try call.int(2, default: 0))
+      let ranges: Int = database.levels.reduce(0) { $0 + ($1.scheme.kind == .range ? $1.scheme.count : 0) }
+      let subject: String = "\(database.directory) \(level) \(WriteRound.checksum(of: [borders]))"
+      return .int(
+        try WriteRound.changingDefinition(subject, state: ranges) { try database.add(borders: borders, at: level) })
     },
     Builtin("dropPartition(dbHandle, partitionPaths, [tableName], [forceDelete=false], [deleteSchema=false])") { call in
       try PartitionDropping.run(call)

@@ -42,16 +42,7 @@ extension DatabaseTable {
   /// writers go on.
   /// - Parameter rows: those of an append, or the keys of an upsert.
   func writing(adding rows: [Vector]? = nil, deletes: Bool = false, _ body: () throws -> Void) throws {
-    guard let round = WriteRound.ofTask else { return try holdingColumns(body) }
-    round.journal?.noteTarget(target)
-    let mark: WriteMark = try round.mark(for: self, adding: rows, deletes: deletes)
-    guard !round.repeats(mark, in: try durablePositions()) else { return }
-    // A function in an `update` may write to other tables.
-    try WriteRound.acting(in: round.given == nil ? round : nil) {
-      do {
-        try MarkedWrite.current.withValue(MarkedWrite(table: self, mark: mark, in: round)) { try holdingColumns(body) }
-      } catch  where ErrorCause.of(error) == MarkedWrite.overtaken {}
-    }
+    try unlessRepeated(adding: rows, deletes: deletes) { try holdingColumns(body) }
   }
 
   private func holdingColumns(_ body: () throws -> Void) throws {

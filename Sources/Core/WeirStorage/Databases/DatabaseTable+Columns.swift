@@ -5,7 +5,7 @@ import WeirTables
 extension DatabaseTable {
   /// Appends columns of nulls.
   package func addColumns(_ names: [String], like columns: [Vector]) throws {
-    try changeDefinition(.addColumn) { definition in
+    try changeDefinition(.addColumn, "add \(names)") { definition in
       if definition.olderCount == nil || !definition.acceptsOlderRows {
         definition.olderCount = definition.columns.count
       }
@@ -24,7 +24,7 @@ extension DatabaseTable {
 
   package func dropColumns(_ names: [String], by function: String) throws {
     try check(.drop(function))
-    try altering {
+    try alteringOnce("drop \(names)") {
       var definition: TableDefinition = definition
       for name in names {
         let name = try definition.require(name)
@@ -50,7 +50,7 @@ extension DatabaseTable {
   }
 
   package func rename(_ changes: [(old: String, new: String)]) throws {
-    try changeDefinition(.rename("rename!")) { definition in
+    try changeDefinition(.rename("rename!"), "rename \(changes.flatMap { [$0.old, $0.new] })") { definition in
       var renamed: [String: String] = [:]
       for (old, new) in changes { renamed[try definition.require(old)] = new }
       let apply = { (names: [String]) in names.map { renamed[$0] ?? $0 } }
@@ -66,7 +66,7 @@ extension DatabaseTable {
 
   /// Sets the comments of columns.
   package func setComments(_ comments: [String: String]) throws {
-    try changeDefinition(.rename("setColumnComment")) { definition in
+    try changeDefinition(.rename("setColumnComment"), "comment \(comments.keys.sorted())") { definition in
       for (name, comment) in comments {
         let name = try definition.require(name)
         for index in definition.columns.indices where definition.columns[index].name == name {
@@ -77,14 +77,14 @@ extension DatabaseTable {
   }
 
   package func setComment(_ comment: String) throws {
-    try changeDefinition(.rename("setTableComment")) { $0.comment = comment }
+    try changeDefinition(.rename("setTableComment"), "comment") { $0.comment = comment }
   }
 
   /// Changes the type of a column and converts its values.
   /// - Throws: `.unsupported` for a partitioning or sort column, and for types that cannot be converted.
   package func changeType(of name: String, like column: Vector) throws {
     try check(.replace("replaceColumn!"))
-    try altering {
+    try alteringOnce("convert \(name) \(column.type.name)") {
       var write = PartitionWrite(self, current)
       try write.convert(try definition.require(name), like: column)
       try write.publish()
@@ -92,23 +92,34 @@ extension DatabaseTable {
   }
 
   /// Waits for all writers, because rows that are being written have the old columns.
-  private func changeDefinition(_ operation: TableOperation, _ change: (inout TableDefinition) throws -> Void) throws {
+  private func changeDefinition(
+    _ operation: TableOperation, _ subject: String, _ change: (inout TableDefinition) throws -> Void
+  ) throws {
     try check(operation)
-    try altering { try publish { try change(&$0.definition) } }
+    try alteringOnce(subject) { try publish { try change(&$0.definition) } }
+  }
+
+  /// Runs a change of the definition, unless it repeats one of an earlier run.
+  /// - Parameter subject: tells it from the other changes of the round.
+  private func alteringOnce(_ subject: String, _ body: () throws -> Void) throws {
+    let definition: TableDefinition = definition
+    let columns: String = definition.columns.map { "\($0.number) \($0.name) \($0.type.name)" }.joined(separator: ",")
+    let state: Int = Int(truncatingIfNeeded: WriteMark.key("\(columns) \(definition.nextColumn)"))
+    try WriteRound.changingDefinition("\(database.directory) \(number) \(subject)", state: state) {
+      try altering(body)
+      return 0
+    }
   }
 
   /// Removes all rows.
   package func truncate() throws {
     try check(.delete)
-    // A replay skips the appends that follow, so it has to skip this too.
-    let round: WriteRound? = WriteRound.ofTask
-    let mark: WriteMark? = try round?.mark(for: self, adding: nil)
-    if let round, let mark, round.repeats(mark, in: try durablePositions()) { return }
-    func empty(_ version: inout DatabaseTableVersion) {
+    func empty(_ version: inout DatabaseTableVersion) throws {
       version.partitions = PartitionMap()
-      if let mark { version.positions.add(mark) }
+      try MarkedWrite.current.value?.add(to: &version.positions, of: self)
     }
-    try database.reserve.freeingSpace { try altering { try publish(empty) } }
+    // A replay skips the appends that follow, so it has to skip this too.
+    try unlessRepeated { try database.reserve.freeingSpace { try altering { try publish(empty) } } }
   }
 
   func checkDropOfPartitions() throws {

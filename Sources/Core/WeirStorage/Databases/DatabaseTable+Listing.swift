@@ -64,17 +64,25 @@ extension DatabaseCatalog {
   ) throws {
     try home.reserve.freeingSpace {
       if tables.count == 1, values == nil { return try tables[0].dropPartitions(paths) }
-      try commitDrop(of: paths, from: tables, in: database, values: values)
+      try MarkedWrite.attempt { try commitDrop(of: paths, from: tables, in: database, values: values) }
     }
   }
 
   private func commitDrop(
     of paths: [String], from tables: [DatabaseTable], in database: Database, values: Vector?
   ) throws {
+    let round: WriteRound? = WriteRound.ofTask
     try commit(in: database) { commit in
+      var skipped: [DatabaseTable] = []
       for table in tables {
         try table.checkDropOfPartitions()
-        commit.write(to: table) { $0.removeRows(in: paths) }
+        let marked: MarkedWrite? = try round.flatMap { try table.nextWrite(in: $0, deletes: true) }
+        let isRepeated: Bool = round != nil && marked == nil
+        if isRepeated { skipped.append(table) }
+        commit.write(to: table) { write in
+          write.marked = marked
+          if !isRepeated { write.removeRows(in: paths) }
+        }
       }
       guard let values else { return }
       try database.requireManagement()
@@ -82,7 +90,9 @@ extension DatabaseCatalog {
         throw KernelError.value(
           "only values of a VALUE scheme at the first level can be removed from \(database.directory)")
       }
-      commit.change { state in
+      commit.change { [skipped] state in
+        // The values stay for the rows that came after the drop of an earlier run.
+        guard !skipped.contains(where: { paths.contains(where: $0.hasPartition) }) else { return }
         let scheme = state.levels[0].scheme
         let places = Set(try scheme.partitions(of: values).filter { $0 >= 0 })
         guard places.count < scheme.count else {

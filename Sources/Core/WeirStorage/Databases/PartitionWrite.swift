@@ -24,6 +24,7 @@ struct PartitionWrite {
   private var byteCount: Int = 0
   /// The versions of partitions that only add a segment. Any other change erases values, which a log would keep.
   private var extended: [String: DatabasePartition] = [:]
+  var marked: MarkedWrite? = MarkedWrite.current.value
 
   init(_ table: DatabaseTable, _ before: DatabaseTableVersion) {
     (self.table, self.before) = (table, before)
@@ -431,7 +432,7 @@ struct PartitionWrite {
     if hasNewShape { version.definition.acceptsOlderRows = false }
     for (path, partition) in changed { version.partitions[path] = partition }
     if holdsFiles { version.loggedPaths.formUnion(changed.keys) }
-    if let write = MarkedWrite.current.value, write.table === table { try write.add(to: &version.positions) }
+    try marked?.add(to: &version.positions, of: table)
   }
 }
 
