@@ -111,6 +111,42 @@ add(t, [0] <- rows.k, [0l] <- rows.v); add(second(), [0], [counts])"""
 HANDLERS["new partition"] = """unused = mr(sqlDS(<select * from t where k = 5>), size)
 counts = mr(sqlDS(<select * from t where k = 0>), part -> 10 * size(part))
 add(t, [0] <- rows.k, [0l] <- rows.v); add(second(), [0], [counts[0]])"""
+# Each of these counts partitions or their rows without a query of the table.
+LOOKUPS = {
+    "sources": "size(sqlDS(<select * from t>))",
+    "no source": "size(mr(sqlDS(<select * from t where k = 5>), size))",
+    "sources of a level": "size(repartitionDS(<select * from t>, `k))",
+    "exists": 'exists("dfs://d/5") + sum(exists("dfs://d/" + string(rows.k)))',
+    "getTabletsMeta": 'sum(getTabletsMeta("/d/%", `t).rowNum)',
+    "no tablet": 'size(getTabletsMeta("/d/5", `t))',
+    "chunks": 'size(getChunksMeta("/d/%")) + size(getAllChunks()) + size(getClusterChunksStatus())',
+}
+HANDLERS |= {name: f"n = {read}; add(t, rows.k, rows.v); add(second(), [0], [n])" for name, read in LOOKUPS.items()}
+REPLACING = """for (x in rows.k % 2 + 5 * (rows.k > 5)) {
+  if (existsPartition("dfs://d/" + x, `t)) { dropPartition(database("dfs://d"), [x], `tOPTIONS); pause() }
+  add(t, [x], [sum(rows.v)]); add(second(), [x], [size(t)])
+}"""
+HANDLERS["replaced partitions"] = REPLACING.replace("OPTIONS", "")
+HANDLERS["replaced values of the scheme"] = REPLACING.replace("OPTIONS", ", deleteSchema=true")
+HANDLERS["replaced partitions of two tables"] = HANDLERS["replaced partitions"].replace("[x], `t)", "[x])")
+HANDLERS["new ranges"] = """if (not existsPartition("dfs://d/5_10", `t) and 5 in rows.k) {
+  addRangePartitions(database("dfs://d"), 5 10); pause()
+}
+add(t, rows.k, rows.v); add(second(), rows.k, rows.v)"""
+HANDLERS["new column"] = """if (not `w in t.columnNames() and 5 in rows.k) { t.addColumn(`w, LONG); pause() }
+add(target(), rows.k, rows.v); add(second(), rows.k, rows.v)"""
+HANDLERS["replaced column"] = """if (`w in t.columnNames()) { t.dropColumns!(`w); pause() }
+t.addColumn(`w, LONG); pause(); t.append!(select k, v, v as w from rows); pause(); add(second(), [0], [sum(rows.v)])"""
+HANDLERS["refused changes"] = """try { t.dropColumns!(`w); add(second(), [1], [0]) } catch (e) {}
+try { t.addColumn(`v, LONG); add(second(), [2], [0]) } catch (e) {}
+t.addColumn(`w, LONG); pause(); add(t, rows.k, rows.v)"""
+HANDLERS["passing value"] = """db = database("dfs://d"); n = addValuePartitions(db, [20]); add(t, [20], [n])
+dropPartition(db, [20], `t, deleteSchema=true); pause()
+add(second(), [n], [size(schema(database("dfs://d")).partitionSchema)])"""
+HANDLERS["new database"] = """if (existsDatabase("dfs://e")) dropDatabase("dfs://e")
+db = database("dfs://e", RANGE, 0 1); u = db.createPartitionedTable(rows, `u, `k)
+addRangePartitions(db, 1 10); u.addColumn(`w, LONG); u.append!(select k, v, v as w from rows); pause()
+add(t, [0], [exec sum(w) from u])"""
 HANDLERS["first count"] = "n = exec count(*) from t; add(t, rows.k, rows.v); add(second(), [0], [n])"
 HANDLERS["new keys"] = """for (x in rows.k % 3 + 1) { n = tableInsert(t, x, 1); pause(); add(second(), [x], [n]) }"""
 HANDLERS["new keys by name"] = HANDLERS["new keys"].replace("tableInsert(t,", 'tableInsert("kept",')
@@ -136,6 +172,14 @@ TARGETS = {
     ),
 }
 SPECIAL_TARGETS = {
+    "ranges": (TARGETS["dfs"][0].replace("VALUE, -1..9", "RANGE, 0 5"), TARGETS["dfs"][1]),
+    "two tables": (
+        f"""if (not existsDatabase("dfs://d")) {{
+          db = database("dfs://d", VALUE, -1..9, chunkGranularity="DATABASE")
+          for (name in `a`t) made = db.createPartitionedTable({FIRST}, name, `k).append!({FIRST})
+        }}""",
+        TARGETS["dfs"][1],
+    ),
     "queued": (TARGETS["stream"][0].replace(", asynWrite=false", ""), "objByName(`kept)"),
     "short": (TARGETS["stream"][0].replace("asynWrite=false", "asynWrite=false, preCache=1"), "objByName(`kept)"),
     "keyed": (TARGETS["stream"][0].replace("streamTable(", "keyedStreamTable(`k, "), "objByName(`kept)"),
@@ -225,7 +269,10 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     + [("matched delete", "mvcc"), ("matched delete", "dfs"), ("ids kept in a variable", "queued")]
     + [("new keys by name", "keyed"), ("whole tables", "mvcc"), ("whole tables", "stream"), ("data sources", "dfs")]
     + [("new partition", "dfs"), ("other operators", "stream"), ("copies", "stream")]
-    + [("tables beside the target", "mvcc")],
+    + [("tables beside the target", "mvcc")]
+    + [(name, "dfs") for name in [*LOOKUPS, "replaced partitions", "replaced values of the scheme"]]
+    + [("replaced partitions of two tables", "two tables"), ("new ranges", "ranges")]
+    + [(name, "dfs") for name in ["new column", "replaced column", "refused changes", "passing value", "new database"]],
 )
 def test_the_reads_of_each_kind_of_table(handler: str, target: str) -> None:
     expected, pause_count = play(handler, target, "graph", None)

@@ -7,21 +7,27 @@ import WeirTables
 extension StandardCatalog {
   static let databaseChunks: [Builtin] =
     [
-      Builtin("getTabletsMeta([chunkPath], [tableName], [diskUsage=false], [top=1024])") { call in
+      partitionReport("getTabletsMeta([chunkPath], [tableName], [diskUsage=false], [top=1024])") { call in
         let name = call.has(1) && !call[1].isVoid ? try call.string(1) : nil
         let showsBytes = try call.bool(2, default: false)
-        return .table(try ChunkListing(call, top: 3, table: name, withBytes: showsBytes).tablets(withBytes: showsBytes))
+        return try ChunkListing(call, top: 3, table: name, withBytes: showsBytes).tablets(withBytes: showsBytes)
       },
-      Builtin("getChunksMeta([chunkPath], [top=1024])") { call in
-        .table(try ChunkListing(call, top: 1).chunks(on: call.session.site.alias))
+      partitionReport("getChunksMeta([chunkPath], [top=1024])") { call in
+        try ChunkListing(call, top: 1).chunks(on: call.session.site.alias)
       },
-      Builtin("getAllChunks()") { call in
-        .table(try ChunkListing(call, top: nil).chunks(on: call.session.site.alias))
+      partitionReport("getAllChunks()") { call in
+        try ChunkListing(call, top: nil).chunks(on: call.session.site.alias)
       },
-      Builtin("getClusterChunksStatus()") { call in
-        .table(try ChunkListing(call, top: nil).status(on: call.session.site))
+      partitionReport("getClusterChunksStatus()") { call in
+        try ChunkListing(call, top: nil).status(on: call.session.site)
       },
     ] + databaseUpkeep
+
+  private static func partitionReport(
+    _ signature: String, _ list: @escaping @Sendable (borrowing Call) throws -> Table
+  ) -> Builtin {
+    Builtin(signature) { call in try call.recordingPartitions { .table(try list(call)) } }
+  }
 
   private static let databaseUpkeep: [Builtin] = [
     Builtin("flushTSDBCache()", aliases: ["flushOLAPCache", "purgeCacheEngine"]) { _ in .missing },

@@ -42,14 +42,15 @@ extension StandardCatalog {
     },
     Builtin("existsPartition(partitionUrl, [tableName])") { call in
       let databases = call.session.databases
-      let exists: Bool = try databases.listing {
+      let exists: Bool? = try databases.listing {
         guard let (database, path) = try DatabasePaths.split(try call.string(0), call), !path.isEmpty, call.has(1),
-          !call[1].isVoid
-        else { return false }
-        let name = try call.string(1)
-        return try database.tableNames.contains(name) && databases.table(name, in: database).hasPartition(path)
+          !call[1].isVoid, case let name = try call.string(1), database.tableNames.contains(name)
+        else { return nil }
+        return try databases.table(name, in: database).hasPartition(path)
       }
-      return .bool(exists)
+      // A replay must not be led to a table that the earlier run has dropped.
+      guard let exists else { return .bool(false) }
+      return try call.recordingPartitions { .bool(exists) }
     },
     Builtin("getTables(dbHandle)") { call in
       .vector(try StringVector(try DatabasePaths.database(call, 0).tableNames))
@@ -97,11 +98,15 @@ package enum DatabasePaths {
       return try file.disk.exists(file.path)
     }
     let databases = call.session.databases
-    return try databases.listing {
+    var isPartition: Bool = false
+    let isThere: Bool = try databases.listing {
       guard let (database, path) = try split(text, call) else { return false }
       if path.isEmpty { return true }
+      isPartition = true
       return try database.tableNames.contains { try databases.table($0, in: database).hasPartition(path) }
     }
+    // A replay has to see a database that the earlier run has created, since it cannot create that again.
+    return isPartition ? try call.recordingPartitions { .bool(isThere) }.asInt64() == 1 : isThere
   }
 
   /// Splits a path into the database and the path of a partition; nil when there is no such database.

@@ -117,13 +117,13 @@ package final class QueryPartitioning {
         )
       }
       let prefix = (table as? DatabaseTable).map { $0.database.chunkPath + "/" } ?? ""
-      return chosen.map { (.path(view.path(of: $0)), prefix + view.path(of: $0)) }
+      return try recorded(chosen.map { ($0, view.path(of: $0)) }, of: table).map { (.path($0.path), prefix + $0.path) }
     }
   }
 
   /// One data source for each partition of the level that is partitioned by `column`.
   package func byLevel(of column: String) throws -> [DataSource] {
-    try split { _, view, chosen in
+    try split { table, view, chosen in
       guard let level = view.levels.firstIndex(where: { $0.column.lowercased() == column.lowercased() }) else {
         throw KernelError.value(
           "the table is not partitioned by `\(column)`: `partitionType` and `partitionScheme` are needed")
@@ -136,11 +136,12 @@ package final class QueryPartitioning {
         let byPlace = Dictionary(uniqueKeysWithValues: firsts.map { (view.place(of: $0, at: level), $0) })
         firsts = try scheme.placesInReadingOrder().compactMap { byPlace[$0] }
       }
-      return firsts.map { partition in
+      let parts: [Part] = firsts.map { partition in
         let labels = view.path(of: partition).split(separator: "/")
         let path = labels.indices.map { $0 == level ? String(labels[$0]) : "*" }.joined(separator: "/")
-        return (.place(view.place(of: partition, at: level), level: level), path)
+        return (view.place(of: partition, at: level), path)
       }
+      return try recorded(parts, of: table).map { (.place($0.place, level: level), $0.path) }
     }
   }
 
@@ -166,6 +167,14 @@ package final class QueryPartitioning {
       part.conditions += added
       return DataSource(code(of: part))
     }
+  }
+
+  private typealias Part = (place: Int, path: String)
+
+  /// The parts that the earlier run has found, if this is a replay.
+  private func recorded(_ parts: [Part], of table: any SegmentedTable) throws -> [Part] {
+    guard let stored = table as? DatabaseTable else { return parts }
+    return try session.recordedParts(parts, of: stored, for: code)
   }
 
   /// The partitions of a source, and how it shows them.

@@ -96,6 +96,25 @@ extension SessionContext {
     return nil
   }
 
+  /// Records the partitions into which a query of a table is split, each by a number and a path.
+  /// - Returns: those of the earlier run, or else the present ones.
+  package func recordedParts(
+    _ present: [(place: Int, path: String)], of table: DatabaseTable, for query: CodeObject
+  ) throws -> [(place: Int, path: String)] {
+    guard let round = recordingRound else { return present }
+    let read: RecordedRead = RecordedRead(in: round) { WriteMark.key("parts of " + query.displayText) }
+    read.note(table)
+    let answer: Cell = try read.answer(in: self) {
+      let places: Vector = try Vector.empty(.long, capacity: present.count)
+      for part in present { try places.append(.long(part.place)) }
+      return .table(try Table(names: ["place", "path"], columns: [places, try StringVector(present.map(\.path))]))
+    }
+    guard let rows = answer.table?.snapshot else { return present }
+    return try (0..<rows.rowCount).map { row in
+      (Int(try rows.columns[0].cell(at: row).asInt64()), rows.columns[1].text(at: row))
+    }
+  }
+
   /// Has journals erase their copies of the values that a statement has removed from a table.
   package func didErase(from table: borrowing Cell) throws {
     if matchedRowCount > 0, let stored = table.databaseTable { try site.services.didErase(stored.target) }
@@ -143,6 +162,14 @@ extension Call {
     for store in stores { read.note(store) }
     read.givenTables = Set(given)
     return try read.answer(in: session) { try evaluate(self) }
+  }
+
+  /// Runs a built-in that looks at the partitions of databases, which it finds by their paths.
+  /// - Returns: the answer of the earlier run, or else the present one.
+  package func recordingPartitions(_ find: () throws -> Cell) throws -> Cell {
+    guard let read = session.read(name, arguments, count: count) else { return try find() }
+    read.note(session.databases.home)
+    return try read.answer(in: session, find)
   }
 
   /// Appends rows to the first argument, and returns their number. A stored stream table with a key drops the rows that
