@@ -79,11 +79,13 @@ import WeirHost
     on statement: String, after delay: Int64, _ terminal: PseudoTerminal, _ child: pid_t
   ) throws -> Int64 {
     terminal.type(statement + "\n")
-    try terminal.expect("\u{1B}[?2004l")
+    try terminal.expect(statement + "\u{1B}[?2004l")
     if statement.hasPrefix(Self.begun) { try terminal.expect("\nbegun\r\n") }
     SystemClock().sleep(nanoseconds: delay)
     let before = try ProcessorTime(of: child)
     terminal.type("\u{3}")
+    // A statement that ends before the press has a prompt before this one.
+    try terminal.expect("^C")
     try terminal.expect("weir> ")
     return try ProcessorTime(of: child).busiest(since: before) / 1_000_000
   }
