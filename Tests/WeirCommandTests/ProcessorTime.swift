@@ -14,7 +14,9 @@ struct ProcessorTime {
     }
     var found: [String: Int64] = [:]
     for thread in try LocalDisk().list(tasks) {
-      found[thread] = ProcessorTime.firstNumber(in: "\(tasks)/\(thread)/schedstat")
+      // An abandoned call of a library runs to its end, and nobody waits for it.
+      guard ProcessorTime.firstLine(of: "\(tasks)/\(thread)/comm") != "weir-library\n" else { continue }
+      found[thread] = ProcessorTime.firstLine(of: "\(tasks)/\(thread)/schedstat").map { Int64(strtoll($0, nil, 10)) }
     }
     nanoseconds = found
   }
@@ -25,11 +27,11 @@ struct ProcessorTime {
   }
 
   /// Files there have no length, so that they are read and not mapped.
-  private static func firstNumber(in path: String) -> Int64? {
+  private static func firstLine(of path: String) -> String? {
     guard let file = fopen(path, "r") else { return nil }
     defer { fclose(file) }
     var line = [CChar](repeating: 0, count: 128)
     guard fgets(&line, Int32(line.count), file) != nil else { return nil }
-    return Int64(strtoll(line, nil, 10))
+    return String(decoding: line.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
   }
 }
