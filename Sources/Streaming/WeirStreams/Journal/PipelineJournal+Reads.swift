@@ -59,13 +59,14 @@ extension PipelineJournal {
 
   package func addTarget(_ table: AnyObject) -> Bool {
     let key: ObjectIdentifier = ObjectIdentifier(table)
-    let entries: [JournalEntry] = state.withLock { own in
-      guard own.reads.targets.insert(key).inserted else { return [] }
-      defer { own.reads.waiting.removeAll { $0.tables.contains(key) } }
-      return own.reads.waiting.filter { $0.tables.contains(key) }.map(\.entry)
+    // Another thread may write as soon as it finds the target, so the answers enter under the same lock.
+    return state.withLock { own in
+      guard own.reads.targets.insert(key).inserted else { return false }
+      let entries: [JournalEntry] = own.reads.waiting.filter { $0.tables.contains(key) }.map(\.entry)
+      own.reads.waiting.removeAll { $0.tables.contains(key) }
+      for entry in entries { append(entry, to: &own) }
+      return !entries.isEmpty
     }
-    for entry in entries { add(entry, isStart: false) }
-    return !entries.isEmpty
   }
 
   package func hasWritten(toStream sink: AnyObject) -> Bool {

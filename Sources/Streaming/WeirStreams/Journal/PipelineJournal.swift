@@ -223,18 +223,20 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
   func add(_ entry: JournalEntry, isStart: Bool, followedBy turns: JournalEntry? = nil) {
     state.withLock { own in
       if isStart { own.reach = entry.reach }
-      own.pending.append(entry)
-      if !entry.kind.beginsRound { own.pending[own.pending.count - 1].reach = own.reach }
-      own.entryCount += 1
-      if let turns {
-        own.pending.append(
-          JournalEntry(
-            kind: .turns, round: entry.round, key: turns.key, offsets: turns.offsets, bytes: turns.bytes,
-            reach: own.reach))
-        own.entryCount += 1
-      }
-      neededEntry.store(own.entryCount, ordering: .releasing)
+      append(entry, to: &own)
+      guard let turns else { return }
+      append(
+        JournalEntry(kind: .turns, round: entry.round, key: turns.key, offsets: turns.offsets, bytes: turns.bytes),
+        to: &own)
     }
+  }
+
+  /// Adds an entry while the caller holds `state`.
+  func append(_ entry: JournalEntry, to own: inout State) {
+    own.pending.append(entry)
+    if !entry.kind.beginsRound { own.pending[own.pending.count - 1].reach = own.reach }
+    own.entryCount += 1
+    neededEntry.store(own.entryCount, ordering: .releasing)
   }
 
   /// Records that a checkpoint is stored.
