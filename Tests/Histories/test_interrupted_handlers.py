@@ -147,6 +147,35 @@ HANDLERS["new database"] = """if (existsDatabase("dfs://e")) dropDatabase("dfs:/
 db = database("dfs://e", RANGE, 0 1); u = db.createPartitionedTable(rows, `u, `k)
 addRangePartitions(db, 1 10); u.addColumn(`w, LONG); u.append!(select k, v, v as w from rows); pause()
 add(t, [0], [exec sum(w) from u])"""
+HANDLERS["passing column"] = """t.addColumn(`w, LONG); update t set w = v + 1; update t set v = w; pause()
+t.append!(select k, v, v as w from rows); insert into t values (3, 4, 5); insert into t (k, w) values (4, 5); pause()
+t.dropColumns!(`w); pause(); add(t, rows.k, rows.v)"""
+HANDLERS["column in place of another"] = """t.addColumn(`w, LONG); update t set w = v + 1; pause()
+t.dropColumns!(`v); pause(); t.rename!(`w, `v); pause(); add(t, rows.k, rows.v)"""
+HANDLERS["refused writes"] = """try { update t set w = 1; add(second(), [1], [0]) } catch (e) {}
+try { insert into t (k, w) values (1, 2); add(second(), [2], [0]) } catch (e) {}
+update t set v = v + 1; pause(); add(t, rows.k, rows.v)"""
+HANDLERS["column before the first write"] = """if (5 in rows.k) {
+  if (`w in t.columnNames()) t.dropColumns!(`w)
+  t.addColumn(`w, LONG); add(loadTable("dfs://d", `a), [0], [1]); t.append!(select k, v, v as w from rows)
+}"""
+HANDLERS["archive"] = """if (5 in rows.k and existsPartition("dfs://d/1", `t)) {
+  db = database("dfs://d"); old = select * from t where k = 1
+  u = db.createPartitionedTable(old, `u, `k); pause(); u.append!(old); pause()
+  dropPartition(db, [1], `t); pause(); add(second(), [0], [exec sum(v) from u])
+}
+add(t, rows.k, rows.v)"""
+HANDLERS["renamed table"] = """if (5 in rows.k and existsPartition("dfs://d/1", `t)) {
+  db = database("dfs://d"); u = renameTable(db, `a, `b); pause(); add(u, [1], [1]); add(second(), [0], [size(u)])
+}
+add(t, rows.k, rows.v)"""
+HANDLERS["dropped table"] = """if (5 in rows.k and size(getTabletsMeta("/d/0", `a))) {
+  dropTable(database("dfs://d"), `a); pause()
+}
+add(t, rows.k, rows.v)"""
+HANDLERS["swapped table"] = """db = database("dfs://d"); u = db.createPartitionedTable(rows, `u, `k); pause()
+add(u, rows.k, rows.v); dropTable(db, `a); pause(); renameTable(db, `u, `a); pause()
+add(t, [0], [exec sum(v) from loadTable(db, `a)])"""
 HANDLERS["first count"] = "n = exec count(*) from t; add(t, rows.k, rows.v); add(second(), [0], [n])"
 HANDLERS["new keys"] = """for (x in rows.k % 3 + 1) { n = tableInsert(t, x, 1); pause(); add(second(), [x], [n]) }"""
 HANDLERS["new keys by name"] = HANDLERS["new keys"].replace("tableInsert(t,", 'tableInsert("kept",')
@@ -272,7 +301,10 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     + [("tables beside the target", "mvcc")]
     + [(name, "dfs") for name in [*LOOKUPS, "replaced partitions", "replaced values of the scheme"]]
     + [("replaced partitions of two tables", "two tables"), ("new ranges", "ranges")]
-    + [(name, "dfs") for name in ["new column", "replaced column", "refused changes", "passing value", "new database"]],
+    + [(name, "dfs") for name in ["new column", "replaced column", "refused changes", "passing value", "new database"]]
+    + [(name, "dfs") for name in ["passing column", "column in place of another", "refused writes", "archive"]]
+    + [(name, "two tables") for name in ["column before the first write", "renamed table", "dropped table"]]
+    + [("swapped table", "two tables")],
 )
 def test_the_reads_of_each_kind_of_table(handler: str, target: str) -> None:
     expected, pause_count = play(handler, target, "graph", None)

@@ -1,4 +1,5 @@
 import WeirRuntime
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -46,7 +47,9 @@ final class InsertAction: Action {
         row.isEmpty || isCompound ? try insertOtherForm(frame, table) : try insertRow(frame, table)
       }
       frame.state.pointee.session._withUnsafeGuaranteedRef { $0.matchedRowCount = inserted }
-    } catch { throw placed(error) }
+    } catch {
+      guard try value.databaseTable?.hasFailedWrite(of: columns, isAppend: true) == true else { throw placed(error) }
+    }
     return .normal
   }
 

@@ -62,7 +62,9 @@ final class UpdateTableAction: Action {
       let names = try statement.settings.map { try UpdateTableAction.columnName($0.column) }
       try source?.requireFirst(value, of: "update", frame)
       if let segmented = value.segmentedTable {
-        try plans.subqueryResults.inRun { try update(segmented, names, frame) }
+        do { try plans.subqueryResults.inRun { try update(segmented, names, frame) } } catch {
+          guard try value.databaseTable?.hasFailedWrite(of: names, isAppend: false) == true else { throw error }
+        }
         return try frame.session.didErase(from: value)
       }
       guard let table = value.table else {

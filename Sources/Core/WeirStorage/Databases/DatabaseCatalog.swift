@@ -455,7 +455,11 @@ package final class DatabaseCatalog: Sendable {
   package func makeTable(
     _ name: String, _ definition: TableDefinition, in database: Database, ifNotExists: Bool = false
   ) throws -> DatabaseTable {
-    try reserving([name], in: database) {
+    let isFree: Bool = database.tableNumber(name) == nil
+    if !ifNotExists, try WriteRound.omits("\(database.directory) create \(name)", isPossible: isFree) {
+      return try table(name, in: database)
+    }
+    return try reserving([name], in: database) {
       if ifNotExists, database.tableNumber(name) != nil { return try table(name, in: database) }
       return try commit(in: database) { try $0.create(name, definition) }
     }
@@ -522,7 +526,9 @@ package final class DatabaseCatalog: Sendable {
     willRemove: (StoredTarget) throws -> Void = { _ in }
   ) throws {
     try AccessGate.require(.drop, to: database.secured(table: name))
-    if let number = database.tableNumber(name) { try willRemove(StoredTarget(database, table: number)) }
+    let number: Int? = database.tableNumber(name)
+    if !ifExists, try WriteRound.omits("\(database.directory) drop \(name)", isPossible: number != nil) { return }
+    if let number { try willRemove(StoredTarget(database, table: number)) }
     try home.reserve.freeingSpace { try removeTable(name, in: database, ifExists: ifExists) }
   }
 
@@ -549,6 +555,10 @@ package final class DatabaseCatalog: Sendable {
   package func renameTable(_ name: String, to newName: String, in database: Database) throws -> DatabaseTable {
     try AccessGate.require(.alter, to: database.secured(table: name))
     try DatabaseCatalog.requireTableName(newName)
+    let isPossible: Bool = database.tableNumber(name) != nil && database.tableNumber(newName) == nil
+    if try WriteRound.omits("\(database.directory) rename \(name) \(newName)", isPossible: isPossible) {
+      return try table(newName, in: database)
+    }
     return try reserving([name, newName], in: database) {
       let table = try table(name, in: database)
       guard database.tableNumber(newName) == nil else { throw DatabaseCatalog.taken(newName, database) }

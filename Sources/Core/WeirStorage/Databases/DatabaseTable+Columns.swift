@@ -102,6 +102,10 @@ extension DatabaseTable {
   /// Runs a change of the definition, unless it repeats one of an earlier run.
   /// - Parameter subject: tells it from the other changes of the round.
   private func alteringOnce(_ subject: String, _ body: () throws -> Void) throws {
+    if let round = WriteRound.ofTask {
+      try round.willChange(self)
+      round.add(note: [1], as: alterationKey)
+    }
     let definition: TableDefinition = definition
     let columns: String = definition.columns.map { "\($0.number) \($0.name) \($0.type.name)" }.joined(separator: ",")
     let state: Int = Int(truncatingIfNeeded: WriteMark.key("\(columns) \(definition.nextColumn)"))

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 extension WriteRound {
@@ -28,7 +29,7 @@ extension WriteRound {
       return growth
     }
     add(String(before), as: stateKey)
-    try round.awaitJournal()
+    try round.awaitNote()
     // With another state, a refusal shows that the crash came between the change and its outcome.
     var growth: Int = state &- before
     do { growth = try change() } catch let error as KernelError where [.name, .type, .value].contains(error.kind) {
@@ -40,5 +41,48 @@ extension WriteRound {
     // Any other error, such as a full disk, leaves no outcome, so a replay tries again.
     add(String(growth), as: outcomeKey)
     return growth
+  }
+
+  /// Whether a replay omits the creation of a database, or the creation, renaming or drop of a table: the names allowed
+  /// it in the earlier run, and no longer do. Otherwise it notes that they allow it.
+  /// - Parameter subject: names the object and the change.
+  package static func omits(_ subject: @autoclosure () -> String, isPossible: Bool) throws -> Bool {
+    guard let round = ofTask, let key = round.nextKey(ofRead: WriteMark.key(subject())) else { return false }
+    guard round.note(key) == nil else { return !isPossible }
+    guard isPossible else { return false }
+    round.add(note: [1], as: key)
+    try round.awaitNote()
+    return false
+  }
+
+  private func awaitNote() throws {
+    do { try awaitJournal() } catch  where ErrorCause.of(error) == .diskFull {
+      // A drop may be what frees the disk. The note stays queued, and the next write of rows waits for it.
+    }
+  }
+}
+
+extension DatabaseTable {
+  /// The key of the note that a round changes its columns.
+  var alterationKey: UInt64 { WriteMark.key("columns of \(database.directory) \(number)") }
+
+  /// Whether it has the write of a statement that has just failed, in a replay that finds the columns changed by later
+  /// statements. Any other failure is noted, so that a replay fails there too.
+  /// - Parameter columns: those that the statement names.
+  /// - Throws: `.io`, `.interrupted`
+  package func hasFailedWrite(of columns: [String], isAppend: Bool) throws -> Bool {
+    guard let round = WriteRound.ofTask,
+      let key = round.nextKey(ofRead: alterationKey &+ WriteMark.key("\(isAppend) \(columns)")), round.note(key) == nil
+    else { return false }
+    let rows: [Vector]? = isAppend ? [] : nil
+    if round.note(alterationKey) != nil {
+      try Interruption.check()
+      if round.repeats(try round.mark(for: self, adding: rows, isCounted: false), in: try durablePositions()) {
+        _ = try round.mark(for: self, adding: rows)
+        return true
+      }
+    }
+    round.add(note: [1], as: key)
+    return false
   }
 }

@@ -151,9 +151,11 @@ package final class WriteRound: @unchecked Sendable {
   }
 
   /// Returns the mark of the next change of a table. Unless the change is queued, it waits for the journal.
-  /// - Parameter rows: those of an append, or the keys of an upsert; nil for any other change.
+  /// - Parameters:
+  ///   - rows: those of an append, or the keys of an upsert; nil for any other change.
+  ///   - isCounted: false to ask for the mark of a change that may not take place.
   package func mark(
-    for table: AnyObject, adding rows: @autoclosure () -> [Vector]?, deletes: Bool = false,
+    for table: AnyObject, adding rows: @autoclosure () -> [Vector]?, deletes: Bool = false, isCounted: Bool = true,
     _ durability: Durability = .atCommit
   ) throws -> WriteMark {
     try willChange(table)
@@ -171,8 +173,8 @@ package final class WriteRound: @unchecked Sendable {
       mark.isPlaced = true
     }
     state.withLock { own in
-      var changes: Changes = own.changes.removeValue(forKey: key) ?? Changes()
-      defer { own.changes[key] = changes }
+      var changes: Changes = (isCounted ? own.changes.removeValue(forKey: key) : own.changes[key]) ?? Changes()
+      defer { if isCounted { own.changes[key] = changes } }
       if columns == nil { changes.editCounts[deletes ? 1 : 0] += 1 } else { changes.count += 1 }
       mark.ordinal = changes.count
       if mark.isPlaced { changes.place = mark.place } else { mark.place = changes.place }

@@ -31,8 +31,9 @@ final class CreateDatabaseAction: CatalogAction {
 
   override func carryOut(_ frame: Frame, _ databases: DatabaseCatalog) throws {
     guard case .directory(let directory) = name else { return try makeSchema(frame, databases) }
-    if try databases.exists(directory) {
-      if ifNotExists { return }
+    let isTaken: Bool = try databases.exists(directory)
+    if try ifNotExists ? isTaken : WriteRound.omits("create \(directory)", isPossible: !isTaken) { return }
+    guard !isTaken else {
       throw KernelError(.name, "The database \(directory) already exists.", hint: frame.session.memoryHint)
     }
     try make(directory, frame, databases)
