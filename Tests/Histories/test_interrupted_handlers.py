@@ -176,6 +176,29 @@ add(t, rows.k, rows.v)"""
 HANDLERS["swapped table"] = """db = database("dfs://d"); u = db.createPartitionedTable(rows, `u, `k); pause()
 add(u, rows.k, rows.v); dropTable(db, `a); pause(); renameTable(db, `u, `a); pause()
 add(t, [0], [exec sum(v) from loadTable(db, `a)])"""
+HANDLERS["value of the scheme"] = """db = database("dfs://d")
+if (5 in rows.k and 9 in schema(db).partitionSchema) { dropPartition(db, [9], `t, deleteSchema=true); pause() }
+i = 0; do { add(t, [rows.k[i]], [1]); i += 1 } while (i < size(rows))"""
+HANDLERS["late table"] = """if (5 in rows.k) {
+  db = database("dfs://d"); if (existsPartition("dfs://d/5", `u)) dropPartition(db, [5], `u)
+  if (not existsTable("dfs://d", `u)) db.createPartitionedTable(rows, `u, `k)
+  u = loadTable(db, `u); add(u, rows.k, rows.v); add(t, [0], [size(u)])
+}"""
+HANDLERS["late database"] = """if (5 in rows.k) {
+  if (exists("dfs://e/5")) dropPartition(database("dfs://e"), [5], `u)
+  if (not existsDatabase("dfs://e")) database("dfs://e", VALUE, 0..9).createPartitionedTable(rows, `u, `k)
+  u = loadTable("dfs://e", `u); add(u, rows.k, rows.v); add(t, [0], [size(u)])
+}"""
+HANDLERS["database for a partition"] = """found = exists(["dfs://e", "dfs://d/0", "dfs://e/5"])
+if (5 in rows.k and not found[2]) {
+  create database "dfs://e" partitioned by VALUE(0..9)
+  add(database("dfs://e").createPartitionedTable(rows, `u, `k), rows.k, rows.v)
+}
+add(t, rows.k, rows.v); add(second(), [0], [found[1]])"""
+# Only a replay finds the folder, and leaves out the first turn.
+HANDLERS["sources by a variable"] = """add(t, rows.k, rows.v)
+for (x in 1 2) if (x == 2 or not exists("paused")) n = mr(sqlDS(<select * from t where k = x>), part -> sum(part.v))[0]
+add(t, [0], [0]); add(second(), [0], [n])"""
 HANDLERS["first count"] = "n = exec count(*) from t; add(t, rows.k, rows.v); add(second(), [0], [n])"
 HANDLERS["new keys"] = """for (x in rows.k % 3 + 1) { n = tableInsert(t, x, 1); pause(); add(second(), [x], [n]) }"""
 HANDLERS["new keys by name"] = HANDLERS["new keys"].replace("tableInsert(t,", 'tableInsert("kept",')
@@ -303,8 +326,9 @@ def test_a_kill_changes_no_result(handler: str, seed: int) -> None:
     + [("replaced partitions of two tables", "two tables"), ("new ranges", "ranges")]
     + [(name, "dfs") for name in ["new column", "replaced column", "refused changes", "passing value", "new database"]]
     + [(name, "dfs") for name in ["passing column", "column in place of another", "refused writes", "archive"]]
+    + [(name, "dfs") for name in ["value of the scheme", "late table", "late database", "sources by a variable"]]
     + [(name, "two tables") for name in ["column before the first write", "renamed table", "dropped table"]]
-    + [("swapped table", "two tables")],
+    + [("swapped table", "two tables"), ("database for a partition", "dfs")],
 )
 def test_the_reads_of_each_kind_of_table(handler: str, target: str) -> None:
     expected, pause_count = play(handler, target, "graph", None)

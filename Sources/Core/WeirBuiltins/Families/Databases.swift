@@ -48,9 +48,7 @@ extension StandardCatalog {
         else { return nil }
         return try databases.table(name, in: database).hasPartition(path)
       }
-      // A replay must not be led to a table that the earlier run has dropped.
-      guard let exists else { return .bool(false) }
-      return try call.recordingPartitions { .bool(exists) }
+      return .bool(try DatabasePaths.recorded(exists, call))
     },
     Builtin("getTables(dbHandle)") { call in
       .vector(try StringVector(try DatabasePaths.database(call, 0).tableNames))
@@ -98,15 +96,21 @@ package enum DatabasePaths {
       return try file.disk.exists(file.path)
     }
     let databases = call.session.databases
-    var isPartition: Bool = false
-    let isThere: Bool = try databases.listing {
-      guard let (database, path) = try split(text, call) else { return false }
-      if path.isEmpty { return true }
-      isPartition = true
+    var isDatabase: Bool = false
+    let hasPartition: Bool? = try databases.listing {
+      guard let (database, path) = try split(text, call) else { return nil }
+      isDatabase = path.isEmpty
+      if isDatabase { return nil }
       return try database.tableNames.contains { try databases.table($0, in: database).hasPartition(path) }
     }
     // A replay has to see a database that the earlier run has created, since it cannot create that again.
-    return isPartition ? try call.recordingPartitions { .bool(isThere) }.asInt64() == 1 : isThere
+    return try recorded(hasPartition, call) || isDatabase
+  }
+
+  /// Whether a partition exists, as the earlier run has seen it if this is a replay.
+  /// - Parameter exists: nil if its table or database is missing. A replay must not be led there.
+  fileprivate static func recorded(_ exists: Bool?, _ call: borrowing Call) throws -> Bool {
+    try call.recordingPartitions { .bool(exists == true) }.asInt64() == 1 && exists != nil
   }
 
   /// Splits a path into the database and the path of a partition; nil when there is no such database.

@@ -28,7 +28,8 @@ extension StandardCatalog {
         if let handle = call[0].databaseHandle {
           switch handle.content {
           case .memory(let scheme): return .dictionary(try schemeEntries(scheme).dictionary())
-          case .stored(let database): return .dictionary(try DatabaseSchema.dictionary(database))
+          case .stored(let database):
+            return try call.recordingPartitions { .dictionary(try DatabaseSchema.dictionary(database)) }
           }
         }
         // An engine has the columns of its input.

@@ -122,11 +122,20 @@ package final class RecordedRead {
   /// that others may change.
   package static func digest(_ value: borrowing Cell) -> UInt64 {
     if let tuple = value.tuple, tuple.count > 0, let source = tuple.cell(at: 0).dataSource {
-      return WriteMark.key(source.code.displayText)
+      return digest(source.code)
     }
+    if let database = value.databaseHandle?.database { return WriteMark.key(database.directory) }
     if let vector = value.vector { return vector.storage.isNested ? 0 : digest([vector]) }
     if let table = value.table { return table.isPrivate ? digest(table.unnotedSnapshot.columns) : 0 }
     return value.isMissing || value.isChain || value.isHeap && value.heapKind != .string ? 0 : WriteMark.key(value.text)
+  }
+
+  static func digest(_ code: CodeObject) -> UInt64 {
+    code.variables.reduce(WriteMark.key(code.displayText)) { sum, variable in
+      // A tuple may hold the sources of this very code.
+      guard variable.value.cell.tuple == nil else { return sum }
+      return sum &+ digest(variable.value.cell) &* (WriteMark.key(variable.key) | 1)
+    }
   }
 
   static func digest(_ columns: [Vector]) -> UInt64 {

@@ -102,7 +102,7 @@ extension SessionContext {
     _ present: [(place: Int, path: String)], of table: DatabaseTable, for query: CodeObject
   ) throws -> [(place: Int, path: String)] {
     guard let round = recordingRound else { return present }
-    let read: RecordedRead = RecordedRead(in: round) { WriteMark.key("parts of " + query.displayText) }
+    let read: RecordedRead = RecordedRead(in: round) { WriteMark.key("parts") &+ RecordedRead.digest(query) }
     read.note(table)
     let answer: Cell = try read.answer(in: self) {
       let places: Vector = try Vector.empty(.long, capacity: present.count)
