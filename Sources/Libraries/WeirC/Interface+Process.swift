@@ -22,6 +22,6 @@ package func weir_main(_ count: Int32, _ words: UnsafeMutablePointer<UnsafeMutab
 @c @implementation
 package func weir_locate_duckdb(_ locate: (@convention(c) () -> UnsafePointer<CChar>?)?) {
   DuckDBLibrary.locator.withLock { locator in
-    locator = { locate?().map(SystemProcess.text) }
+    locator = Callback { locate?().map(SystemProcess.text) }
   }
 }

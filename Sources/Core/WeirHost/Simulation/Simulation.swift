@@ -248,7 +248,7 @@ extension Simulation: Threads {
     let task = gate.withLock { add(name, isVisitor: false) }
     let thread = SimulatedThread(in: self)
     // The task releases the body itself. A deinitializer that ran after its end could wake tasks at any real time.
-    let pending = Mutex<(@Sendable () -> Void)?>(body)
+    let pending = Mutex<Callback<Void, Void>?>(Callback(body))
     do throws(HostError) {
       thread.thread = try PosixThread(name: name, stackBytes: stackBytes) { [self] in
         begin(task)

@@ -49,7 +49,7 @@ package final class Site: Sendable {
   ) {
     watches = settings.watchDirectories(on: host.disk)
     Site.prepareHome(settings, on: host.disk)
-    SpareNotice.receiver.withLock { $0 = { SessionContext.ofTask.value?.site.notifyOnce([$0]) } }
+    SpareNotice.receiver.withLock { $0 = Callback { SessionContext.ofTask.value?.site.notifyOnce([$0]) } }
     self.host = host
     clientPolicy = SessionPolicy(forClientsOf: settings, on: host.disk)
     users = settings.commonLogins?.users ?? UserDirectory(settings, on: host)

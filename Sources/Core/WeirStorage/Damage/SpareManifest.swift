@@ -71,7 +71,7 @@ struct SpareManifest {
 /// The notice that a write has succeeded without its spare copy.
 package enum SpareNotice {
   /// Passes a notice to the session of the calling task. This module knows no sessions, so the runtime sets it.
-  package static let receiver: Mutex<(@Sendable (String) -> Void)?> = Mutex(nil)
+  package static let receiver: Mutex<Callback<String, Void>?> = Mutex(nil)
 
   package static func text(for path: String, _ error: HostError) -> String {
     "'\(path)' is stored without its spare copy (\(error.reason)), so damage to it can lose rows until a later write "

@@ -65,7 +65,7 @@ package final class DuckDBLibrary: Sendable {
   private static let loaded = Mutex<DuckDBLibrary?>(nil)
 
   /// Gives the path of the host program's DuckDB, such as the `_duckdb` module of Python.
-  package static let locator = Mutex<(@Sendable () -> String?)?>(nil)
+  package static let locator = Mutex<Callback<Void, String?>?>(nil)
 
   /// The library in `$WEIR_DUCKDB`, else that of the host program, else `libduckdb.so`.
   /// - Throws: `.unsupported` when none can be loaded. The text has advice, and follows a subject.

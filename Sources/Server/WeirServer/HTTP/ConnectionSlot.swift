@@ -1,5 +1,6 @@
 import NIOCore
 import Synchronization
+import WeirHost
 
 /// An admitted connection: its deadlines, and whether it has logged in. Thread-safe.
 package final class ConnectionSlot: Sendable {
@@ -10,7 +11,7 @@ package final class ConnectionSlot: Sendable {
   private let progressSeconds: Atomic<Int>
   private let loginDeadline = NIODeadline.now() + ServerLimits.login
   private let awaitsLogin: Atomic<Bool>
-  private let onTimeout = Mutex<(@Sendable (String) -> Void)?>(nil)
+  private let onTimeout = Mutex<Callback<String, Void>?>(nil)
 
   /// One coarse timer costs less than a scheduled task for each request.
   private static let tick = TimeAmount.milliseconds(500)
@@ -45,7 +46,9 @@ package final class ConnectionSlot: Sendable {
   }
 
   /// Sets the function that reports a missed deadline. It runs on the event loop; the channel closes a second later.
-  package func watch(_ onTimeout: @escaping @Sendable (String) -> Void) { self.onTimeout.withLock { $0 = onTimeout } }
+  package func watch(_ onTimeout: @escaping @Sendable (String) -> Void) {
+    self.onTimeout.withLock { $0 = Callback(onTimeout) }
+  }
 
   /// Gives the connection `progressSeconds` for its next progress.
   package func noteProgress() {

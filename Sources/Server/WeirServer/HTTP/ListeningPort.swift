@@ -15,7 +15,7 @@ package final class ListeningPort: Sendable {
   private let acceptor = AcceptorBox()
 
   private final class AcceptorBox: Sendable {
-    let value = Mutex<Acceptor?>(nil)
+    let value = Mutex<Callback<any Channel, Result<Void, any Error>>?>(nil)
   }
 
   /// - Parameters:
@@ -37,7 +37,7 @@ package final class ListeningPort: Sendable {
       .childChannelInitializer { [acceptor] channel in
         channel.eventLoop.makeCompletedFuture {
           try Self.shortenKeepAlive(of: channel)
-          try acceptor.value.withLock { $0 }?(channel)
+          try acceptor.value.withLock { $0 }?(channel).get()
         }
       }
     do { channel = try bootstrap.bind(to: SocketAddress(ipAddress: address, port: port)).wait() } catch let error
@@ -64,7 +64,7 @@ package final class ListeningPort: Sendable {
   /// Begins to accept connections.
   /// - Parameter accept: adds the handlers of a new channel, on its event loop.
   package func serve(_ accept: @escaping Acceptor) throws {
-    acceptor.value.withLock { $0 = accept }
+    acceptor.value.withLock { $0 = Callback { channel in Result { try accept(channel) } } }
     try channel.setOption(.autoRead, value: true).wait()
   }
 

@@ -82,7 +82,7 @@ final class KafkaClient: @unchecked Sendable {
   /// The setting `enable.auto.commit`.
   let commitsByItself: Bool
   /// Work of a job that waits for the brokers, and so would hold up its polls. It runs about once a second.
-  let chore: Mutex<(@Sendable () -> Void)?> = Mutex(nil)
+  let chore: Mutex<Callback<Void, Void>?> = Mutex(nil)
   let end: Latch = Latch()
   private let firstHandle: KafkaLibrary.Handle
   /// The address of the handle that follows a fatal error; 0 before that.

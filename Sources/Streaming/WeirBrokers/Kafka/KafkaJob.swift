@@ -91,7 +91,7 @@ final class KafkaJob: SessionlessObject, TextRepresentable, @unchecked Sendable 
         self.writer.work(for: self.reader)
       }
       _ = try threads.start(name: "weir kafka poll", stackBytes: sessionStackBytes) { [self] in
-        consumer.client.chore.withLock { $0 = { [reader] in reader.doChores() } }
+        consumer.client.chore.withLock { $0 = Callback { [reader] in reader.doChores() } }
         reader.work()
         consumer.client.chore.withLock { $0 = nil }
         consumer.endJob()
