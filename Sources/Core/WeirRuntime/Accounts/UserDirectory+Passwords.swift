@@ -55,10 +55,10 @@ extension UserDirectory {
   /// Checks the login of a local session. Any password does for users that no script has made.
   /// - Throws: `.value` for a wrong password, and for users that were deleted or locked.
   func checkLocalLogin(_ name: String, password: String) throws {
-    let (account, isDeleted) = state.withLock { ($0.accounts.users[name], $0.deleted.contains(name)) }
+    let account = user(name)
     if account?.isLocked == true { throw KernelError.value("The user [\(name)] is locked.") }
     guard let account, account.credential != nil else {
-      if isDeleted { throw Self.wrongPassword }
+      if account == nil, wasDeleted(name) { throw Self.wrongPassword }
       return
     }
     // A start script knows only the password that it has given.

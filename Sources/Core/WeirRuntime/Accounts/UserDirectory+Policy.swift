@@ -30,7 +30,7 @@ extension UserDirectory: AccessPolicy {
     // A guest can store function views only while it has all rights.
     if identity.viewOwner == RemoteLogins.guest { return .unlimited }
     let needsAccount = identity.isRemote && settings.password != nil && !isFixed(name)
-    if needsAccount || state.deleted.contains(name) { return .barred }
+    if needsAccount || wasDeleted(name) { return .barred }
     return name == RemoteLogins.guest && state.accounts.hasUsers ? .account(Account()) : .unlimited
   }
 
@@ -121,7 +121,8 @@ extension UserDirectory: AccessPolicy {
     switch object.kind {
     case .partitioned, .catalog: return false
     // Only stored code can lack rights in a process that has never had accounts.
-    case .series, .wide, .search: return settings.password == nil && !state.accounts.hasUsers && state.deleted.isEmpty
+    case .series, .wide, .search:
+      return settings.password == nil && !state.accounts.hasUsers && deleted.withLock { $0.isEmpty }
     case .shared:
       guard !state.closed.contains(sharedTable: object.name) else { return false }
       // The tables of stream graphs start closed, and their graphs guard their names.

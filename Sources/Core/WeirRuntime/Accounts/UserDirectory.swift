@@ -11,14 +11,14 @@ package final class UserDirectory: Sendable {
   struct State {
     var accounts = AccountSet()
     var closed = ClosedNames(AccountSet())
-    /// Users that were deleted in this process.
-    var deleted: Set<String> = []
     /// Users and groups from the file that the start script has not made again.
     var undeclaredUsers: Set<String> = []
     var undeclaredGroups: Set<String> = []
-    /// How often each user was locked or deleted.
+    /// The number of changes so far.
+    var version = 0
+    /// For existing users, the version that has last locked them, or has created them again after a deletion.
     var endings: [String: Int] = [:]
-    /// How often the password of each user was set.
+    /// For existing users, the version that has last set their password.
     var passwordVersions: [String: Int] = [:]
     /// The shared tables that `addAccessControl` has protected.
     var protectedTables: Set<String> = []
@@ -27,6 +27,9 @@ package final class UserDirectory: Sendable {
   package static let administrator = "admin"
 
   let state: Mutex<State>
+  /// The names of all users that this process has deleted. The set is no part of `State`, because each change copies
+  /// that. A name enters it before its account leaves the state, and stays when the user is created again.
+  let deleted = Mutex<Set<String>>([])
   let settings: RemoteSettings
   /// Finds the catalog of a partitioned database.
   let catalogOfDatabase: @Sendable (String) throws -> String?
@@ -39,7 +42,7 @@ package final class UserDirectory: Sendable {
   /// Held while a change is made and written. Checks go on meanwhile.
   private let changing = Monitor()
   private let observers = Mutex<[@Sendable () -> Void]>([])
-  private let deletionObserver = Mutex<(@Sendable (String) -> Void)?>(nil)
+  private let deletionObserver = Mutex<Callback<String, Void>?>(nil)
 
   init(_ site: SiteSettings, on host: Host) {
     self.host = host
@@ -72,7 +75,7 @@ package final class UserDirectory: Sendable {
 
   /// Calls `observer` with the name of each user that has been deleted.
   func observeDeletions(_ observer: @escaping @Sendable (String) -> Void) {
-    deletionObserver.withLock { $0 = observer }
+    deletionObserver.withLock { $0 = Callback(observer) }
   }
 
   /// Makes a change, first on disk and then in memory.
@@ -81,6 +84,7 @@ package final class UserDirectory: Sendable {
     try changing.withLock {
       let old = state.withLock { $0 }
       var next = old
+      next.version += 1
       try body(&next)
       if next.accounts != old.accounts {
         // A damaged file stays as it is, and the start script still runs.
@@ -90,7 +94,12 @@ package final class UserDirectory: Sendable {
         if damage == nil { try file?.write(next.accounts) }
         next.closed = ClosedNames(next.accounts)
         for (name, account) in next.accounts.users where account.credential != old.accounts.users[name]?.credential {
-          next.passwordVersions[name, default: 0] += 1
+          next.passwordVersions[name] = next.version
+        }
+        for name in old.accounts.users.keys where next.accounts.users[name] == nil {
+          deleted.withLock { _ = $0.insert(name) }
+          next.endings[name] = nil
+          next.passwordVersions[name] = nil
         }
       }
       if !next.accounts.users.isEmpty { AccessGate.activate() }
@@ -107,10 +116,14 @@ package final class UserDirectory: Sendable {
   package var groupNames: [String] { state.withLock { $0.accounts.groups.keys.sorted() } }
   package func user(_ name: String) -> Account? { state.withLock { $0.accounts.users[name] } }
 
-  /// A number that grows when the user is locked or deleted. A session ends when it differs from that at its login.
-  package func endingCount(of name: String) -> Int { state.withLock { $0.endings[name] ?? 0 } }
+  func wasDeleted(_ name: String) -> Bool { deleted.withLock { $0.contains(name) } }
 
-  /// A number that grows when the user gets another password, or is created again.
+  /// A number that changes when the user is locked or deleted. A session ends when it differs from that at its login.
+  package func endingCount(of name: String) -> Int {
+    state.withLock { $0.endings[name] ?? (wasDeleted(name) ? -1 : 0) }
+  }
+
+  /// A number that changes when the user gets another password, or is created again.
   package func passwordVersion(of name: String) -> Int { state.withLock { $0.passwordVersions[name] ?? 0 } }
 
   package func members(of group: String) throws -> [String] {
@@ -184,7 +197,7 @@ package final class UserDirectory: Sendable {
       account.groups.formUnion(groups)
       try configure(&account)
       state.accounts.users[name] = account
-      state.deleted.remove(name)
+      if wasDeleted(name) { state.endings[name] = state.version }
       state.undeclaredUsers.remove(name)
     }
   }
@@ -193,9 +206,7 @@ package final class UserDirectory: Sendable {
     try change { state in
       guard state.accounts.users.removeValue(forKey: name)?.isBuiltIn == false else { throw Self.unknownUser(name) }
       state.accounts.owners = state.accounts.owners.mapValues { $0 == name ? Self.administrator : $0 }
-      state.deleted.insert(name)
       state.undeclaredUsers.remove(name)
-      state.endings[name, default: 0] += 1
     }
     deletionObserver.withLock { $0 }?(name)
   }
@@ -238,7 +249,7 @@ package final class UserDirectory: Sendable {
   /// Changes an existing user; `admin` and `root` exist from the start. Locking a user ends the user's sessions.
   package func change(user name: String, _ body: (inout Account) throws -> Void) throws {
     try change { state in
-      let isBuiltIn = RemoteLogins.defaultPasswords[name] != nil && !state.deleted.contains(name)
+      let isBuiltIn = RemoteLogins.defaultPasswords[name] != nil && !wasDeleted(name)
       guard let old = state.accounts.users[name] ?? (isBuiltIn ? Account(isBuiltIn: true, isAdmin: true) : nil) else {
         throw Self.unknownUser(name)
       }
@@ -248,7 +259,7 @@ package final class UserDirectory: Sendable {
         guard !isFixed(name) else {
           throw KernelError.unsupported("the user \(name) cannot be locked: its password comes from --password-file")
         }
-        state.endings[name, default: 0] += 1
+        state.endings[name] = state.version
       }
       state.accounts.users[name] = account
     }
