@@ -9,6 +9,7 @@ import signal
 import socket
 import subprocess
 import tempfile
+from pathlib import Path
 
 import pytest
 
@@ -50,14 +51,15 @@ def post(user, port, path, body, host="127.0.0.1", headers=None):
 
 
 @contextlib.contextmanager
-def serving(*words, user=0):
+def serving(*words, user=0, wrapper=()):
     """Yields the ports by their names."""
     with tempfile.TemporaryDirectory() as directory, BINARY.open("rb") as program:
         os.chown(directory, user, user)
         # Another user may not be able to reach the folder of the program.
         command = [f"/proc/self/fd/{program.fileno()}", *words, "--home", "home", "--port", "0", "--rest-port", "0"]
         options = {"cwd": directory, "user": user, "pass_fds": [program.fileno()], "stdout": subprocess.PIPE}
-        with subprocess.Popen(command, text=True, env={**os.environ, "LD_PRELOAD": ""}, **options) as process:
+        options |= {"text": True, "env": {**os.environ, "LD_PRELOAD": ""}}
+        with subprocess.Popen([*wrapper, *command], **options) as process:
             try:
                 ready = next(line for line in process.stdout if line.startswith("ready"))
                 yield dict(re.findall(r"(\w+)=\S+:(\d+)", ready))
@@ -148,3 +150,14 @@ def test_the_search_port_needs_its_own_option(server, is_open):
         assert "4711" in answer[1]
     else:
         assert_refused(answer, "qrsAllowOtherAccounts")
+
+
+def test_nobody_is_an_account_only_outside_of_a_user_namespace():
+    nobody = int(Path("/proc/sys/kernel/overflowuid").read_text())
+    wrapper = ["unshare", f"--map-user={nobody}"]
+    if Path("/proc/self/uid_map").read_text().split()[-1] != "4294967295" or subprocess.call([*wrapper, "true"]):
+        pytest.skip("this system makes no user namespace, or the test runs in one")
+    with serving("serve", wrapper=wrapper) as ports:
+        assert_refused(post(OTHER, ports["wire"], *EXECUTE))
+    with serving("serve", user=nobody) as ports:
+        assert post(nobody, ports["wire"], *EXECUTE)[0] == 200

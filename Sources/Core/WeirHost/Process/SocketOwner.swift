@@ -18,8 +18,19 @@ package enum SocketOwner {
 
   /// Whether the socket at `peer` belongs to the user of this process, or to root. False when its owner is unknown.
   package static func isOwnOrRoot(_ peer: End, connectedTo local: End) -> Bool {
-    user(of: peer, connectedTo: local).map { $0 == geteuid() || $0 == 0 } ?? false
+    guard let user = user(of: peer, connectedTo: local), user != unmappedUser else { return false }
+    return user == geteuid() || user == 0
   }
+
+  /// The number that the kernel shows for every owner that the user namespace of this process does not map; nil when it
+  /// maps all users, as the first namespace does.
+  /// - Source: the manual page user_namespaces(7).
+  private static let unmappedUser: UInt32? = {
+    func numbers(_ path: String) -> [UInt32] {
+      (kernelText(at: path) ?? "").split(whereSeparator: \.isWhitespace).compactMap { UInt32($0) }
+    }
+    return numbers("/proc/self/uid_map") == [0, 0, .max] ? nil : numbers("/proc/sys/kernel/overflowuid").first ?? 65534
+  }()
 
   /// Asks the kernel for exactly this socket. Nil when no process has it open, or the system does not answer.
   private static func user(of peer: End, connectedTo local: End) -> UInt32? {
