@@ -60,11 +60,13 @@ final class KafkaLibrary: Sendable {
   let destroy: @convention(c) (Handle, Int32) -> Void
   let poll, flush, purge: @convention(c) (Handle, Int32) -> Int32
   let queueLength, unsubscribe, closeConsumer: @convention(c) (Handle) -> Int32
-  let destroyTopic, destroyList, destroyError: @convention(c) (Handle) -> Void
+  let destroyTopic, destroyList, destroyError, destroyHeaders: @convention(c) (Handle) -> Void
   let newTopic: @convention(c) (Handle, Text, Handle) -> Handle
   let topicName, rebalanceProtocol: @convention(c) (Handle) -> Text?
   /// It returns an object for an error.
   let produce: @convention(c) (Handle, Raw, Int) -> Handle
+  let newHeaders: @convention(c) (Int) -> Handle
+  let addHeader: @convention(c) (Handle, Text, Int, Raw, Int) -> Int32
   let lastError, version: @convention(c) () -> Int32
   private let headers: @convention(c) (Raw, Output<Handle>) -> Int32
   private let header: @convention(c) (Handle, Int, Output<Text?>, Output<Raw?>, Output<Int>) -> Int32
@@ -117,6 +119,9 @@ final class KafkaLibrary: Sendable {
     topicName = try load("topic_name")
     rebalanceProtocol = try load("rebalance_protocol")
     produce = try load("produceva")
+    newHeaders = try load("headers_new")
+    addHeader = try load("header_add")
+    destroyHeaders = try load("headers_destroy")
     version = try load("version")
     headers = try load("message_headers")
     header = try load("header_get_all")

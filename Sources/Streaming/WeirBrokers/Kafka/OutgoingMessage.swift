@@ -16,7 +16,8 @@ struct OutgoingMessage {
   private enum Field: Int {
     case topic = 1
     case partition = 3
-    case value, key, opaque, flags, timestamp, header
+    case value, key, opaque, flags, timestamp
+    case headers = 10
   }
 
   /// The size of `rd_kafka_vu_t`: its type, and a union of 64 bytes.
@@ -28,20 +29,34 @@ struct OutgoingMessage {
   /// - Parameter tag: comes back in the delivery report.
   /// - Returns: an error code.
   func send(by client: KafkaClient, tag: Int = 0) -> Int32 {
+    let library: KafkaLibrary = client.library
+    // Version 2.0.2 frees a list that it has built from single headers twice when it refuses the message. It takes over
+    // a whole list only when it accepts the message.
+    let list: KafkaLibrary.Handle = headers.isEmpty ? nil : library.newHeaders(headers.count)
+    var code: Int32 = 0
+    for (name, value) in headers where code == 0 {
+      // An empty value needs a pointer too, or it would be null.
+      code = library.addHeader(list, name, -1, value + [0], value.count)
+    }
+    if code == 0 { code = produce(by: client, tag: tag, headers: list) }
+    if code != 0, list != nil { library.destroyHeaders(list) }
+    return code
+  }
+
+  private func produce(by client: KafkaClient, tag: Int, headers list: KafkaLibrary.Handle) -> Int32 {
     // One buffer keeps all pointers valid. An empty value needs a pointer too, or it would be null.
-    var bytes: [UInt8] = Array(topic.utf8) + [0] + key + (payload ?? [])
-    for (name, value) in headers { bytes += name.utf8 + [0] + value }
+    let bytes: [UInt8] = Array(topic.utf8) + [0] + key + (payload ?? [])
     return bytes.withUnsafeBytes { bytes in
       var address: Int = Int(bitPattern: bytes.baseAddress)
       var words: [Int] = []
-      func add(_ field: Field, _ first: Int, _ second: Int = 0, _ third: Int = 0) {
-        words += [field.rawValue, first, second, third, 0, 0, 0, 0, 0]
+      func add(_ field: Field, _ first: Int, _ second: Int = 0) {
+        words += [field.rawValue, first, second, 0, 0, 0, 0, 0, 0]
       }
       func next(_ count: Int) -> Int { exchange(&address, with: address + count) }
       add(.topic, next(topic.utf8.count + 1))
       if !key.isEmpty { add(.key, next(key.count), key.count) }
       if let payload { add(.value, next(payload.count), payload.count) }
-      for (name, value) in headers { add(.header, next(name.utf8.count + 1), next(value.count), value.count) }
+      if let list { add(.headers, Int(bitPattern: list)) }
       add(.partition, Int(partition))
       add(.timestamp, Int(time))
       add(.opaque, tag)
