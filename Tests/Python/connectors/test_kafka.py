@@ -146,6 +146,16 @@ job = kafka::createSubJob(c, target, parse, "j", 0.01, false, true, 4, {POSITION
     assert cluster.committed("g", "t") == [-1001]
 
 
+@pytest.mark.parametrize("query", ["select * from parse(m) order by id desc", "select * from parse(m)[0 0 2 3]"])
+def test_the_rows_of_a_batch_get_its_last_offset(cluster: Cluster, tmp_path: Path, query: str) -> None:
+    cluster.send("t", rows(0, 4))
+    script = f"""{WAIT}{PARSE}{TARGETS["shared"]}
+def changed(m) {{ return {query} }}
+{assigned(cluster)}job = kafka::createSubJob(c, target, changed, "j", 60, false, true, 4, {POSITIONS})
+{done(4)}print(x.pos)"""
+    assert printed(tmp_path, script) == ["[3,3,3,3]"]
+
+
 def test_a_parser_of_mqtt_feeds_a_time_series_table(cluster: Cluster, tmp_path: Path) -> None:
     script = f"""{WAIT}create database if not exists s;
 create stable if not exists s.m (ts timestamp, v double, tp varchar(9), pt int, pos bigint) tags (a int);
@@ -231,7 +241,8 @@ def test_a_bad_message_costs_only_itself(cluster: Cluster, tmp_path: Path, kind:
 {done(6)}bad = kafka::getBadMessages()
 print(sort(exec pos from x), bad.offset, bad.message)
 print(mqtt::getBadMessages().topic, kafka::getJobStat().failedMsgCount)"""
-    assert printed(tmp_path, script, "--home", "h") == ["[0,1,2,4,5]", "[3]", '["{bad"]', '["t"]', "[1]"]
+    # The search for the bad message passes the first three together, so they have the last offset among them.
+    assert printed(tmp_path, script, "--home", "h") == ["[2,2,2,4,5]", "[3]", '["{bad"]', '["t"]', "[1]"]
     assert cluster.committed("g", "t") == [6]
 
 

@@ -14,8 +14,11 @@ final class ParsedMessages {
   /// The indices of the columns whose times are in UTC.
   var utcColumns: [Int] = []
   fileprivate var parts: [TableSnapshot] = []
-  /// The index of each row's message, if that is needed.
+  /// The index of each row's message, or of the last message of its call, if the target has columns for positions.
   fileprivate var origins: [Int] = []
+  /// The index of each row's message, if the parser of a script has kept the messages and their order. Only a
+  /// comparison of values can confirm that.
+  fileprivate var presumedOrigins: [Int] = []
 }
 
 /// An error for which no message is at fault. The writer waits, and tries again.
@@ -124,7 +127,6 @@ final class ParserRunner {
     _ indices: ArraySlice<Int>, of batch: MessageBatch, into parsed: ParsedMessages, _ newest: () -> MessageBatch
   ) throws {
     let deadline: Deadline = takesBatches ? .never : Deadline(milliseconds: Self.sliceMilliseconds)
-    let needsOrigins: Bool = !target.positionNames.isEmpty || target.instants?.zone.isUTC == false
     repeat {
       let some: [Int] = Array(indices.dropFirst(parsed.count).prefix(takesBatches ? search.size : 1))
       var outcome: Result<TableSnapshot, ScriptError> = try call(some, of: batch)
@@ -143,13 +145,14 @@ final class ParserRunner {
         if rows.rowCount > 0, let first = parsed.parts.first(where: { $0.rowCount > 0 }), !first.isLike(rows) { return }
         search.pass(some.count)
         parsed.parts.append(rows)
-        if needsOrigins {
-          parsed.origins +=
-            rows.rowCount == some.count ? some : Array(repeating: some[some.count - 1], count: rows.rowCount)
+        let last: Repeated<Int> = repeatElement(some[some.count - 1], count: rows.rowCount)
+        if !target.positionNames.isEmpty { parsed.origins += last }
+        if target.instants?.zone.isUTC == false {
+          parsed.presumedOrigins += rows.rowCount == some.count ? some : Array(last)
         }
-        if rows.rowCount > 0, let last = some.last(where: { batch.content($0) == .whole }) {
+        if rows.rowCount > 0, let whole = some.last(where: { batch.content($0) == .whole }) {
           sample.removeAll()
-          sample.add(last, of: batch)
+          sample.add(whole, of: batch)
           isSampleOwn = true
         }
       case .failure(let error):
@@ -209,7 +212,8 @@ final class ParserRunner {
     let parts: [TableSnapshot] = exchange(&parsed.parts, with: [])
     let filled: [TableSnapshot] = parts.filter { $0.rowCount > 0 }
     parsed.rows = filled.first ?? parts.first
-    guard let first = filled.first, filled.count > 1 || !parsed.origins.isEmpty else { return }
+    let hasOrigins: Bool = !parsed.origins.isEmpty || !parsed.presumedOrigins.isEmpty
+    guard let first = filled.first, filled.count > 1 || hasOrigins else { return }
     var columns: [Vector] = first.columns
     for index in columns.indices where filled.count > 1 {
       // Only a built-in parser widens the type of some parts.
@@ -217,8 +221,8 @@ final class ParserRunner {
       columns[index] = try (widest ?? columns[index]).emptyLike(capacity: filled.reduce(0) { $0 + $1.rowCount })
       for part in filled { try columns[index].append(contentsOf: part.columns[index]) }
     }
-    if builtIn == nil, target.instants?.zone.isUTC == false { try restoreInstants(in: &columns, parsed, batch) }
-    if !target.positionNames.isEmpty, let origin = parsed.origins.first {
+    if !parsed.presumedOrigins.isEmpty { try restoreInstants(in: &columns, parsed, batch) }
+    if let origin = parsed.origins.first {
       columns.append(try Vector.repeating(.string(batch.topic(origin)), count: parsed.origins.count))
       columns.append(try Vector.repeating(.int(batch.position(origin).partition), count: parsed.origins.count))
       columns.append(try column(.long, of: parsed.origins.map { batch.position($0).offset }))
@@ -235,7 +239,7 @@ final class ParserRunner {
   /// Gives a time-series table the instants for a column that has the timestamps of the messages. A wall-clock time
   /// would lose them in the hour that daylight saving repeats.
   private func restoreInstants(in columns: inout [Vector], _ parsed: ParsedMessages, _ batch: MessageBatch) throws {
-    let (zone, origins): (TimeZone, [Int]) = (zone, parsed.origins)
+    let (zone, origins): (TimeZone, [Int]) = (zone, parsed.presumedOrigins)
     for index in columns.indices where columns[index].rowType == .timestamp && !columns[index].hasNull {
       let given: Vector = columns[index]
       defer { withExtendedLifetime(given) {} }
