@@ -58,6 +58,8 @@ extension BacktestCatalog {
     instrument.lastPrice = last > 0 && last.isFinite ? last : price
     instrument.long.lastDayQuantity = instrument.long.quantity
     instrument.short.lastDayQuantity = instrument.short.quantity
+    instrument.long.todayQuantity = 0
+    instrument.short.todayQuantity = 0
   }
 
   /// Orders that are named by their ids may have ended.

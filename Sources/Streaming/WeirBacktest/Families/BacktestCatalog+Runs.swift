@@ -182,6 +182,8 @@ extension BacktestCatalog {
       try DoubleColumn($0, in: rows, isRequired: true)
     }
     let deliveryPrices = try DoubleColumn("deliveryPrice", in: rows)
+    let intradayFees = try DoubleColumn("intradayClosingFee", in: rows)
+    let givenFees: Vector? = rows.columnIndex("intradayClosingFee").map { rows.columns[$0] }
     let lastDays = try DateColumn("lastTradingDay", in: rows)
     let contracts = try (0..<rows.rowCount).map { row in
       guard numbers[0][row] > 0, numbers[1][row] >= 0, numbers[2][row] >= 0, [1, 2].contains(numbers[3][row]) else {
@@ -189,9 +191,14 @@ extension BacktestCatalog {
           "row \(row) of `securityReference` needs a positive `multiplier`, no negative `marginRatio` or "
             + "`commission`, and 1 or 2 as `deliveryCommissionMode`")
       }
+      guard intradayFees[row] >= 0 else {
+        throw KernelError.value("row \(row) of `securityReference` has a negative `intradayClosingFee`")
+      }
       return Contract(
         multiplier: numbers[0][row], marginRatio: numbers[1][row], commission: numbers[2][row],
-        isCommissionPerLot: numbers[3][row] == 1, lastTradingDay: lastDays[row], deliveryPrice: deliveryPrices[row])
+        isCommissionPerLot: numbers[3][row] == 1,
+        intradayClosingFee: givenFees?.isNull(at: row) == false ? intradayFees[row] : nil,
+        lastTradingDay: lastDays[row], deliveryPrice: deliveryPrices[row])
     }
     for (row, contract) in contracts.enumerated() {
       backtest.exchange.instrument(symbols.text(at: row)).contract = contract

@@ -39,8 +39,9 @@ final class OrderReader: Sendable {
       throw KernelError.unsupported("orders of the type \(type) are not built: use 5 for a limit, or 0 for the market")
     }
     let code: Int64 = try Self.integer(values, quantity + 1, "direction") ?? 0
-    guard let direction = Direction(rawValue: Int(code)) else {
-      throw KernelError.value("the direction of an order must be 1, 2, 3 or 4; \(code) is not built")
+    let closesToday: Bool = rules.isFutures && rules.hasAccount && (code == 6 || code == 7)
+    guard let direction = Direction(rawValue: Int(code) - (closesToday ? OrderRequest.closingTodayShift : 0)) else {
+      throw KernelError.value("the direction of an order must be 1 to 4, or 6 or 7 for futures; got \(code)")
     }
     let validityCode: Int64? = count > 6 ? try Self.integer(values, min(count - 1, 10), "validity") : nil
     guard let validity = OrderRequest.Validity(rawValue: Int(validityCode ?? 0)) else {
@@ -49,7 +50,8 @@ final class OrderReader: Sendable {
     return OrderRequest(
       symbol: symbol, exchange: time == 2 ? values.text(at: 1) : "", time: try Self.timestamp(values, time),
       kind: kind.kind, hasLimit: kind.hasLimit, price: try Self.number(values, time + 2, "price") ?? 0,
-      quantity: try Self.integer(values, quantity, "quantity") ?? 0, direction: direction, validity: validity)
+      quantity: try Self.integer(values, quantity, "quantity") ?? 0, direction: direction, closesToday: closesToday,
+      validity: validity)
   }
 
   /// - Precondition: the values are those of `full`.

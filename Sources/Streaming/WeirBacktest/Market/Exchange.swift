@@ -137,6 +137,8 @@ final class Exchange {
     for instrument in account.instruments {
       instrument.long.lastDayQuantity = instrument.long.listed
       instrument.short.lastDayQuantity = instrument.short.quantity
+      instrument.long.todayQuantity = 0
+      instrument.short.todayQuantity = 0
       instrument.lastDayProfit = instrument.profit
       for index in instrument.today.indices { instrument.today[index] = Turnover() }
     }
@@ -195,7 +197,8 @@ final class Exchange {
       return order
     }
     if request.kind != .limit { note(isQuoted ? .quotedPrice : .marketPrice) }
-    let fee = account.fee(instrument, request.direction, quantity: request.quantity, price: price)
+    let fee = account.fee(
+      instrument, request.direction, closesToday: request.closesToday, quantity: request.quantity, price: price)
     fill(order, request.quantity, at: price, time: order.time, fee: fee, isPassive: false)
     return order
   }
@@ -242,6 +245,12 @@ final class Exchange {
     guard rules.hasAccount else { return nil }
     guard !request.direction.opens else {
       return instrument[side: request.direction].quantity > OrderRequest.quantityMax ? "the position is too large" : nil
+    }
+    if request.closesToday {
+      guard contract.intradayClosingFee != nil else { return "the symbol has no `intradayClosingFee`" }
+      let rivals: [Order] = instrument.openOrders.filter { $0.request.directionCode == request.directionCode }
+      let wanted: Int64 = rivals.reduce(request.quantity) { $0 + $1.openQuantity }
+      guard wanted <= instrument[side: request.direction].todayQuantity else { return "more than today's position" }
     }
     let closable: Int64 = closableQuantity(of: instrument, request.direction)
     return request.quantity > closable ? "more than the position that can be closed" : nil
@@ -324,7 +333,8 @@ final class Exchange {
     // Each level of a book is a fill, so there the minimum commission is for the whole order.
     let earlier: Double = rules.hasSnapshots ? order.filled.value : 0
     let cost: Double = account.cost(instrument, direction, quantity: quantity, price: price, after: earlier)
-    let fee: Double = account.fee(instrument, direction, quantity: quantity, price: price, after: earlier)
+    let fee: Double = account.fee(
+      instrument, direction, closesToday: order.request.closesToday, quantity: quantity, price: price, after: earlier)
     let part: Double = Double(quantity) / Double(order.openQuantity)
     // The reserve of the remaining quantity falls by the commission that this fill pays in advance.
     let wholeFee: Double = account.fee(
@@ -346,7 +356,8 @@ final class Exchange {
     let fill = Turnover(quantity: quantity, value: price * Double(quantity) * instrument.multiplier)
     release(quantity, of: order)
     if rules.hasAccount {
-      account.book(instrument, order.direction, quantity: quantity, price: price, fee: fee)
+      account.book(
+        instrument, order.direction, closesToday: order.request.closesToday, quantity: quantity, price: price, fee: fee)
       account.count(fill, instrument, order.direction)
     }
     order.filled.quantity += quantity

@@ -42,6 +42,8 @@ struct Contract {
   var commission = 0.0
   /// Whether `commission` is for each lot, and not a share of the value.
   var isCommissionPerLot = false
+  /// Replaces `commission` for the lots that are closed on the trading day of their opening; nil if it does not.
+  var intradayClosingFee: Double?
   var lastTradingDay: Int64?
   /// 0 for none.
   var deliveryPrice = 0.0
@@ -51,6 +53,8 @@ struct Contract {
 struct Holding {
   var quantity: Int64 = 0
   var lastDayQuantity: Int64 = 0
+  /// The part of `quantity` that was opened on this trading day.
+  var todayQuantity: Int64 = 0
   /// The part of `quantity` that open orders are closing.
   var offered: Int64 = 0
   /// Without fees; 0 without a position.
@@ -59,6 +63,12 @@ struct Holding {
   var unlisted: Int64 = 0
 
   var listed: Int64 { quantity - unlisted }
+
+  /// The number of today's lots among those that a fill closes. The lots of earlier days go first, unless the order
+  /// asks for today's.
+  func todayPart(of closed: Int64, closesToday: Bool) -> Int64 {
+    closesToday ? min(closed, todayQuantity) : max(0, closed - (quantity - todayQuantity))
+  }
 }
 
 /// The quantity and value of the fills of one direction on one day.

@@ -52,6 +52,8 @@ struct OrderRequest {
   var price: Double
   var quantity: Int64
   var direction: Direction
+  /// Whether it closes only lots that were opened today. Scripts write that as the directions 6 and 7.
+  var closesToday = false
   var validity = Validity.day
   var label = ""
   /// The id that the user of a simulator has given.
@@ -61,6 +63,10 @@ struct OrderRequest {
   var exits: ExitPlan?
   /// Whether a stop loss or take profit has made it.
   var isExit = false
+
+  /// The direction as scripts write it.
+  var directionCode: Int { direction.rawValue + (closesToday ? Self.closingTodayShift : 0) }
+  static let closingTodayShift = 3
 }
 
 final class Order {

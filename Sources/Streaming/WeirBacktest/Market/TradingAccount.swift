@@ -32,7 +32,8 @@ final class TradingAccount {
 
   /// - Parameter earlier: the value of the fills that have paid towards the same minimum commission.
   func fee(
-    _ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double, after earlier: Double = 0
+    _ instrument: Instrument, _ direction: Direction, closesToday: Bool = false, quantity: Int64, price: Double,
+    after earlier: Double = 0
   ) -> Double {
     let value = abs(price) * Double(quantity) * instrument.multiplier
     guard rules.isFutures, let contract = instrument.contract else {
@@ -40,7 +41,12 @@ final class TradingAccount {
       let commission: Double = max(value * rules.commission - prepaid, earlier > 0 ? 0 : rules.commissionMin)
       return commission + (direction.isBuy ? 0 : value * rules.tax)
     }
-    return contract.commission * (contract.isCommissionPerLot ? Double(quantity) : value)
+    var rate: Double = contract.commission
+    if let intraday = contract.intradayClosingFee, !direction.opens, quantity > 0 {
+      let today: Int64 = instrument[side: direction].todayPart(of: quantity, closesToday: closesToday)
+      rate = (intraday * Double(today) + rate * Double(quantity - today)) / Double(quantity)
+    }
+    return rate * (contract.isCommissionPerLot ? Double(quantity) : value)
   }
 
   /// The cash that opening a position needs: its value or margin, and its fee. Closing needs none.
@@ -58,7 +64,10 @@ final class TradingAccount {
 
   /// Books a change of a position.
   /// - Precondition: a closing quantity is held.
-  func book(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double, fee: Double) {
+  func book(
+    _ instrument: Instrument, _ direction: Direction, closesToday: Bool = false, quantity: Int64, price: Double,
+    fee: Double
+  ) {
     var side = instrument[side: direction]
     precondition(direction.opens || quantity <= side.quantity, "more is closed than is held")
     let units = Double(quantity) * instrument.multiplier
@@ -67,8 +76,10 @@ final class TradingAccount {
       let total = Double(side.quantity) + Double(quantity)
       side.averagePrice += (price - side.averagePrice) * (Double(quantity) / total)
       side.quantity += quantity
+      side.todayQuantity += quantity
     } else {
       profit = (direction.isLong ? price - side.averagePrice : side.averagePrice - price) * units
+      side.todayQuantity -= side.todayPart(of: quantity, closesToday: closesToday)
       side.quantity -= quantity
       if side.quantity == 0 { side.averagePrice = 0 }
     }

@@ -95,7 +95,7 @@ final class ReportLayouts {
       .double("price") { $0.request.price },
       .long("totalQty") { $0.request.quantity },
       .long("openQty") { $0.openQuantity },
-      .int("direction") { $0.direction.rawValue },
+      .int("direction") { $0.request.directionCode },
       // The plug-ins spell the name of this column so.
       .int("isMacthing") { $0.hasArrived || !matchesBooks ? 1 : 0 },
     ]
@@ -105,7 +105,7 @@ final class ReportLayouts {
     [
       .long("orderId") { Int64($0.element.order.id) },
       .text("symbol") { $0.element.order.request.symbol },
-      .int("direction") { $0.element.order.direction.rawValue },
+      .int("direction") { $0.element.order.request.directionCode },
       .long("sendTime", .timestamp) { $0.element.order.sendTime },
       .double("orderPrice") { $0.element.order.request.price },
       .long("orderQty") { $0.element.order.request.quantity },
@@ -134,7 +134,7 @@ final class ReportLayouts {
       .long("qty") { $0.order.request.quantity },
       .double("price") { $0.order.request.price },
       .int("status") { $0.status.rawValue },
-      .int("direction") { $0.order.direction.rawValue },
+      .int("direction") { $0.order.request.directionCode },
       .long("tradeQty") { $0.status == .cancelled ? $0.order.openQuantity : $0.filledSoFar.quantity },
       .double("tradeValue") { $0.status == .cancelled ? 0 : $0.filledSoFar.value },
       .text("label") { $0.order.request.label },
@@ -154,7 +154,7 @@ final class ReportLayouts {
       .double("totalFee") { $0.fee },
       .long("totalVolume") { $0.filledSoFar.quantity },
       .double("totalValue") { $0.filledSoFar.value },
-      .int("direction") { $0.order.direction.rawValue },
+      .int("direction") { $0.order.request.directionCode },
       .long("tradeTime", .timestamp) { $0.time },
       .double("orderPrice") { $0.order.request.price },
       .text("label") { $0.order.request.label },
