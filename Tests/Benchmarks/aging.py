@@ -46,11 +46,15 @@ class Failure(Exception):
     """A life cannot go on."""
 
 
+def dial(port: int) -> socket.socket:
+    return socket.create_connection(("127.0.0.1", port), timeout=10)
+
+
 class Session:
     """A connection to DolphinDB's port."""
 
-    def __init__(self, port: int, deadline: float) -> None:
-        self.link, self.deadline = socket.create_connection(("127.0.0.1", port), timeout=10), deadline
+    def __init__(self, link: socket.socket, deadline: float) -> None:
+        self.link, self.deadline = link, deadline
         self.answers = self.link.makefile("rb")
 
     def run(self, script: str, value: str = "0") -> int:
@@ -140,7 +144,7 @@ def serve(binary: str, folder: Path, scenario: Scenario, deadline: float) -> Ite
                 raise Failure("no start: " + ((folder / "err").read_text() or "out of time"))
             time.sleep(0.005)
         ports = {word.split("=")[0]: int(word.split(":")[1]) for word in ready.split()[1:]}
-        with contextlib.closing(Session(ports["wire"], deadline)) as session:
+        with contextlib.closing(Session(dial(ports["wire"]), deadline)) as session:
             yield Server(process.pid, ports, session)
     finally:
         process.kill()
@@ -193,7 +197,7 @@ def main(scenarios: dict[str, Scenario]) -> int:
     parser.add_argument("binary", type=os.path.abspath)
     parser.add_argument("names", nargs="*", metavar="SCENARIO", help=", ".join(scenarios))
     parser.add_argument("--scale", type=float, default=1, help="multiplies N, which stays between 4 and 1,000")
-    parser.add_argument("--seconds", type=float, default=230, help="for the whole run; a scenario gets a quarter")
+    parser.add_argument("--seconds", type=float, default=400, help="for the whole run; a scenario gets a quarter")
     options = parser.parse_intermixed_args()
     if unknown := set(options.names) - set(scenarios):
         parser.error(f"no such scenario: {', '.join(unknown)}")
@@ -287,6 +291,36 @@ def engine(create: str, columns: str, step: str = "e.append!(orders($i, 5000))",
     return Scenario(20, "", start, "out.clear!();" + step, None, "size(out)", answer, is_durable=False)
 
 
+# The type of a column, and its values for the numbers `id`. Each value is new.
+VALUES = {
+    "string": ("STRING", 'lpad(string(id), 100, "x")'),
+    "blob": ("BLOB", 'blob(lpad(string(id), 100, "x"))'),
+    "symbol": ("SYMBOL", 'symbol(lpad(string(id), 100, "x"))'),
+    "lists": ("DOUBLE[]", "arrayVector(4 * (1..size(id)), rand(1.0, 4 * size(id)))"),
+}
+# The ways to create `t`, which holds the last values, and to write 5,000 `rows` to it.
+HOLDERS = {
+    "purged": ("enableTableShareAndCachePurge(streamTable(empty), `t, 10000); go", "t.append!(rows)"),
+    "persisted": ("enableTableShareAndPersistence(streamTable(empty), `t, cacheSize=10000); go", "t.append!(rows)"),
+    "keyed": ("t = keyedTable(`k, empty)", "t.upsert!(rows)"),
+    "deleted": ("t = mvccTable(empty)", "t.append!(rows); delete from t where id < ($i - 1) * 5000"),
+    "joined": (
+        "t = table(1:0, `k`id, [INT, LONG]); keys = table(0..4999 as k);"
+        "e = createLookupJoinEngine(`e, keys[0:0], empty, t, <id>, `k)",
+        "t.clear!(); appendForJoin(e, false, rows); appendForJoin(e, true, keys)",
+    ),
+}
+
+
+def values(kind: str, holder: str) -> Scenario:
+    """New values of one type take the place of old ones."""
+    (name, value), (create, write) = VALUES[kind], HOLDERS[holder]
+    start = f"empty = table(1:0, `k`id`v, [INT, LONG, {name}]);\n{create}\n"
+    step = f"id = long($i) * 5000 + 0..4999; rows = table(0..4999 as k, id, {value} as v); {write}"
+    query = "exec count(*) from t where id >= $i * 5000"
+    return Scenario(20, "", start, step, None, query, 5000, holder == "persisted", is_durable=holder == "persisted")
+
+
 def pods(server: Server, step: int) -> None:
     lines = (f"pod,name=p{step}x{k},node=n{k % 20} v=1 {(FIRST_DAY + step) * DAY}" for k in range(1000))
     server.post("/influxdb/v1/write?db=d&precision=ms&ttl=1", "\n".join(lines))
@@ -303,7 +337,7 @@ def consume(server: Server, step: int) -> None:
 
 def connect(server: Server, step: int) -> None:
     for k in range(20):
-        with contextlib.closing(Session(server.ports["wire"], server.session.deadline)) as session:
+        with contextlib.closing(Session(dial(server.ports["wire"]), server.session.deadline)) as session:
             session.run(f"def f{step}x{k}(x) {{ return x + {k} }}; kept = f{step}x{k}(1..1000)")
         server.post("/rest/sql/d", f"select count(*) n{step}x{k} from m where v > {step}.{k}")
 
@@ -358,6 +392,7 @@ SCENARIOS = {
         20, start=TICKS + "enableTableShareAndCachePurge(streamTable(shape), `st, 20000)",
         step="st.append!(orders($i, 5000))", query='exec count(*) from st where sym = "order" + string($i * 2500)',
         answer=2, is_durable=False),
+    **{f"{holder}_{kind}": values(kind, holder) for holder in HOLDERS for kind in VALUES},
     "state_engine_keys": engine(
         "createReactiveStateEngine(`e, <[cumcount(v)]>, shape, out, `sym, keyPurgeFilter=<n = 2>)",
         "`sym`n, [STRING, INT]"),
