@@ -15,8 +15,8 @@ package struct JSONCells: JSONBuilder, ~Copyable {
   private var names = JSONByteStack()
   /// Recent lists of names by their hash: records and other objects of one kind share their keys.
   private var recentKeys = [JSONKeys?](repeating: nil, count: 128)
-  /// Shared by the vectors of strings, most of which are short.
-  private let arena = StringArena()
+  /// Shared by successive vectors of strings, most of which are short.
+  private var arena = StringArena()
   private var times = JSONTimes()
 
   /// The tag of no cell.
@@ -88,8 +88,10 @@ package struct JSONCells: JSONBuilder, ~Copyable {
     return keys
   }
 
-  private func stringVector(capacity: Int) throws -> StringVector {
-    StringVector(.string, references: try FixedVector(.long, count: 0, capacity: capacity), arena: arena)
+  private mutating func stringVector(capacity: Int) throws -> StringVector {
+    // Each further vector would leave this arena for one of its own.
+    if arena.byteCount > StringArena.spareBytes { arena = StringArena() }
+    return StringVector(.string, references: try FixedVector(.long, count: 0, capacity: capacity), arena: arena)
   }
 
   /// Takes the last `count` values.
@@ -123,7 +125,7 @@ package struct JSONCells: JSONBuilder, ~Copyable {
   }
 
   /// The values from `first` on, which are nulls and the strings from `offset` on.
-  private func stringVector(from first: Int, offset: Int) throws -> StringVector {
+  private mutating func stringVector(from first: Int, offset: Int) throws -> StringVector {
     let result = try stringVector(capacity: values.count - first)
     var start = offset
     for value in values[first...] {

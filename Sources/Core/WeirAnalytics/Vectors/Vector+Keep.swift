@@ -4,7 +4,7 @@ extension Vector {
   /// Keeps the rows with these numbers and removes the others.
   /// - Precondition: all of them exist.
   package final func keep(_ kept: [Int]) throws {
-    become(try gather(kept))
+    become(try remaining(kept))
   }
 
   /// Replaces the elements by those of `source`, converted to this vector's type: all or none.

@@ -27,7 +27,10 @@ package final class PartialFunction: Function, @unchecked Sendable {
       throw KernelError.arguments("The function \(target.name) takes \(most) argument(s), \(count) cannot be fixed")
     }
     bound = ArgumentSlab(count: count)
-    for index in 0..<count { bound[index] = arguments[index].copy() }
+    for index in 0..<count {
+      arguments[index].freeStringsOfSource()
+      bound[index] = arguments[index].copy()
+    }
     targetCell = .function(target)
     targetRunsScript = target.runsScript
     targetChangesArguments = target.changesArguments

@@ -114,7 +114,7 @@ package final class RecordedRead {
 
   /// - Precondition: the value `isPlainData`.
   func record(_ value: borrowing Cell) throws {
-    guard let key, try MemorySize.bytes(value) <= Self.bytesMax else { return }
+    guard let key, try MemorySize.contentBytes(value) <= Self.bytesMax else { return }
     try round.journal?.add(read: try SavedValue.encode(value), of: tables, as: key, to: round.number)
   }
 

@@ -169,12 +169,35 @@ extension Cell {
 
   @usableFromInline
   func copiedObject() -> Cell {
+    let result: Cell
     switch heapKind {
     case .string, .wide, .function, .code: return copy()
-    case .vector: return unsafeObject(as: Vector.self).copiedForAssignment()
+    case .vector: result = unsafeObject(as: Vector.self).copiedForAssignment()
     default:
       guard let object = object as? any HeapObject else { return copy() }
-      return object.copiedForAssignment()
+      result = object.copiedForAssignment()
+    }
+    result.freeStringsOfSource()
+    return result
+  }
+
+  /// The value that a dictionary or a closure holds: a table itself, to which rows can go through its holder, and a
+  /// copy of anything else.
+  package func copiedAsMember() -> Cell {
+    guard let table else { return copiedForAssignment() }
+    table.freeStringsOfSource()
+    return copy()
+  }
+
+  /// Whether the object of this heap cell has other references.
+  /// - Precondition: `isHeap`.
+  @inlinable
+  package var isSharedObject: Bool {
+    var bits = bits
+    return !withUnsafeMutablePointer(to: &bits) { pointer in
+      // The bits are the one reference that this cell holds; looking at them through a reference takes none. A plain
+      // `AnyObject` would be opened as a generic argument, which takes one in builds without optimisation.
+      pointer.withMemoryRebound(to: AnyObject?.self, capacity: 1) { isKnownUniquelyReferenced(&$0.pointee) }
     }
   }
 }

@@ -405,8 +405,8 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
     guard !erased.isEmpty else { return }
     let kept = try (0..<keyVector.count).filterRows { !erased.contains($0) }
     // All or nothing: an interrupt may come in between.
-    let keys = try keyVector.gather(kept)
-    let values = try valueVector.gather(kept)
+    let keys = try keyVector.remaining(kept)
+    let values = try valueVector.remaining(kept)
     let fresh = try KeyIndex(over: keys)
     (keyVector, valueVector, index, erased) = (keys, values, fresh, [])
     checkInvariants(from: 0)

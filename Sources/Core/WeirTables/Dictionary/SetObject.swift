@@ -53,7 +53,7 @@ package final class SetObject: HeapObject, @unchecked Sendable {
   /// Keeps the members for which `isKept` gives true.
   package func filter(_ isKept: (borrowing Cell) throws -> Bool) throws {
     let rows = try (0..<elements.count).filterRows { try isKept(elements.cell(at: $0)) }
-    let kept = try elements.gather(rows)
+    let kept = try elements.remaining(rows)
     (elements, index) = (kept, try KeyIndex(over: kept))
   }
 }

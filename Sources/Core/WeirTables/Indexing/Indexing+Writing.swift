@@ -78,7 +78,7 @@ extension Indexing {
     case .dictionary:
       try Loss.check(.void, value, for: target.unsafeObject(as: DictionaryObject.self))
       try target.unsafeObject(as: DictionaryObject.self).set(
-        try key(name, of: target.unsafeObject(as: DictionaryObject.self)), kept(value))
+        try key(name, of: target.unsafeObject(as: DictionaryObject.self)), value.copiedAsMember())
     default: throw KernelError(.name, "a \(target.form) has no member `\(name)`")
     }
   }
@@ -150,18 +150,12 @@ extension Indexing {
     for index in 0..<rows.count { try vector.set(rows[index], written.cell(at: index)) }
   }
 
-  /// What a dictionary holds of a value: a table itself, to which rows can go through the dictionary, and a copy of
-  /// anything else.
-  private static func kept(_ value: borrowing Cell) -> Cell {
-    value.heapKind == .table ? value.copy() : value.copiedForAssignment()
-  }
-
   private static func writeDictionary(
     _ dictionary: DictionaryObject, _ index: borrowing Cell, _ value: borrowing Cell
   ) throws {
     try Loss.check(index, value, for: dictionary)
     guard let keys = index.vector else {
-      try dictionary.set(index, kept(value))
+      try dictionary.set(index, value.copiedAsMember())
       return
     }
     var values = value.vector

@@ -66,8 +66,8 @@ extension Vector {
     let values = storage == .any ? source.sharingHeader() : try source.converted(to: type, scale: scale)
     if let own = self as? FixedVector, let fixed = values as? FixedVector {
       try own.scatter(fixed, selection)
-    } else if let own = self as? StringVector {
-      try own.scatter(values, selection)
+    } else if let own = self as? StringVector, let strings = values as? StringVector {
+      try own.scatter(strings, selection)
     } else {
       for index in 0..<selection.count { try set(selection[index], values.cell(at: index)) }
     }
@@ -77,7 +77,8 @@ extension Vector {
     if let own = self as? StringVector {
       let one = try emptyLike(capacity: 1)
       try one.append(value)
-      return try own.scatter(try one.repeatedRuns([0, selection.count]), selection)
+      let all: Vector = try one.repeatedRuns([0, selection.count])
+      if let strings = all as? StringVector { return try own.scatter(strings, selection) }
     }
     for index in 0..<selection.count { try set(selection[index], value) }
   }

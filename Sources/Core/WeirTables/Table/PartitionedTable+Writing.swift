@@ -150,7 +150,7 @@ extension PartitionedTable {
       if kept != nil {
         let own = RowOrder.take(rows, from: &rest)
         guard own.count < rows.count else { return (next, []) }
-        try next.keep(own)
+        try next.removeRows(besides: own)
         return (next, RowOrder.others(than: own, below: rows.count))
       } else {
         next.names = all.names

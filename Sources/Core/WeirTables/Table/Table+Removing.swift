@@ -19,7 +19,7 @@ extension Table {
       }
       try publishChange(.delete, removing: chosen) { snapshot in
         guard !chosen.isEmpty else { return }
-        try snapshot.keep(RowOrder.others(than: chosen, below: rowCount))
+        try snapshot.removeRows(besides: RowOrder.others(than: chosen, below: rowCount))
       }
       return chosen.count
     }

@@ -499,6 +499,11 @@ package final class Table: HeapObject, Sendable {
   ///   calls `saveForUndo` before it overwrites rows.
   func changeInPlace<Result>(_ change: (inout TableSnapshot) throws -> Result) throws -> Result { try write(change) }
 
+  /// Gives columns another representation of the same values, which needs no lock of the writers.
+  func replaceColumnsInPlace(_ change: (inout Vector) -> Void) {
+    write { present in for place in present.columns.indices { change(&present.columns[place]) } }
+  }
+
   /// - Parameter announced: the same change for the observers.
   func changeInPlace<Result>(
     announcing announced: RowChanges?, _ change: (inout TableSnapshot) throws -> Result

@@ -110,6 +110,12 @@ package struct TableSnapshot: Sendable {
     index = nil
   }
 
+  /// Keeps the rows with these numbers for good, and so frees the strings of the others.
+  mutating func removeRows(besides positions: [Int]) throws {
+    try keep(positions)
+    for column in columns { column.freeUnusedStrings() }
+  }
+
   package mutating func removeAllRows() throws {
     columns = try columns.map { try $0.emptyLike(capacity: 0) }
     rowCount = 0

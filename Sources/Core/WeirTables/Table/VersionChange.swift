@@ -72,7 +72,9 @@ package struct VersionChange: Sendable {
       try patch.add(column.values, to: place, of: snapshot)
       try patch.apply(to: &snapshot)
     }
-    if !removedRows.isEmpty { try snapshot.keep(RowOrder.others(than: removedRows, below: snapshot.rowCount)) }
+    if !removedRows.isEmpty {
+      try snapshot.removeRows(besides: RowOrder.others(than: removedRows, below: snapshot.rowCount))
+    }
     if let count = addedRows.first?.count {
       guard snapshot.rowCount + count <= Table.rowsMax else { throw Table.tooManyRows }
       snapshot.columns = try Table.grown(snapshot.columns, by: addedRows)

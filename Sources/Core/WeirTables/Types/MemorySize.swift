@@ -1,14 +1,24 @@
 /// The approximate memory of values: elements and object headers. Shared memory is counted for each value.
-package enum MemorySize {
-  /// Of a heap object with its counts, before its elements.
-  private static let header = 32
+package struct MemorySize {
+  private let countsUnusedStrings: Bool
 
-  package static func bytes(_ value: borrowing Cell) throws -> Int { try bytes(value, depth: 0) }
+  /// Of a heap object with its counts, before its elements.
+  private let header = 32
+
+  /// The memory that a value holds, with the strings that it has lost and not freed yet.
+  package static func bytes(_ value: borrowing Cell) throws -> Int {
+    try MemorySize(countsUnusedStrings: true).bytes(value, depth: 0)
+  }
+
+  /// The memory that a value would need if each row had its own string, as it does after an encoding.
+  package static func contentBytes(_ value: borrowing Cell) throws -> Int {
+    try MemorySize(countsUnusedStrings: false).bytes(value, depth: 0)
+  }
 
   /// Tuples deeper than this are counted as headers only.
-  private static let depthMax = 100
+  private let depthMax = 100
 
-  private static func bytes(_ value: borrowing Cell, depth: Int) throws -> Int {
+  private func bytes(_ value: borrowing Cell, depth: Int) throws -> Int {
     guard depth < depthMax else { return header }
     if depth > 0, value.isHeap { try ValueWalk.check() }
     switch value.heapKind {
@@ -31,7 +41,7 @@ package enum MemorySize {
     }
   }
 
-  private static func elements(_ vector: Vector, depth: Int) throws -> Int {
+  private func elements(_ vector: Vector, depth: Int) throws -> Int {
     if let tuple = vector as? AnyVector {
       var total = 0
       for index in 0..<tuple.count { total += try tuple.withCell(index) { try bytes($0, depth: depth + 1) } }
@@ -40,7 +50,9 @@ package enum MemorySize {
     if let lists = vector as? ArrayVector {
       return lists.offsets.count * 8 + (try elements(lists.values, depth: depth))
     }
-    if vector is StringVector { return (0..<vector.count).reduce(0) { $0 + 8 + vector.text(at: $1).utf8.count } }
+    if let strings = vector as? StringVector {
+      return 8 * strings.count + (countsUnusedStrings ? strings.keptByteCount : strings.usedByteCount)
+    }
     return vector.count * (vector is SymbolVector ? 4 : vector.storage.width)
   }
 }

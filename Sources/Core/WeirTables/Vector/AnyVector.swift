@@ -190,6 +190,7 @@ package final class AnyVector: Vector, @unchecked Sendable {
 
   /// Appends an element without a conversion.
   package func push(_ value: consuming Cell) {
+    value.freeStringsOfSource()
     nesting = max(nesting, value.nesting + 1)
     // A copy that was made of this tuple shares the block, which must not hold itself.
     let holdsBlock = value.isHeap && !isKnownUniquelyReferenced(&block) && value.mayHold(block, steps: count + 1000)

@@ -76,6 +76,15 @@ package final class ArrayVector: Vector, @unchecked Sendable {
     raw = other.raw
   }
 
+  package override var keepsStringsOfSource: Bool { values.keepsStringsOfSource }
+
+  package override func freeUnusedStrings() {
+    guard !values.storage.isFixedWidth else { return }
+    values = values.sharingHeader()
+    values.freeUnusedStrings()
+    raw = values.raw
+  }
+
   /// Appends one row: a vector of values, or a scalar as a row of one value.
   package override func append(_ value: borrowing Cell) throws {
     try checkGrowth(by: 1)

@@ -23,7 +23,7 @@ package struct StringReference: Sendable {
 ///
 /// The bytes lie in chunks that never move, each twice as large as the previous one, so reading takes no lock while
 /// others append. The leading bit of an offset gives its chunk. A string never crosses chunks; the rest of a chunk
-/// stays unused.
+/// stays unused. Vectors free the strings that they do not use by moving to another arena: see `StringVector+Freeing`.
 @usableFromInline
 package final class StringArena: @unchecked Sendable {
   // Unchecked: strings are written before their references are published. Appending takes `adding`, or is done by a
@@ -34,6 +34,16 @@ package final class StringArena: @unchecked Sendable {
   package private(set) var used: Int
   /// The offset behind the chunk that is being filled.
   private var end: Int
+  private let filled = Atomic(0)
+  /// The `byteCount` from which a vector checks how much of the arena it uses, before it adds a string.
+  let reviewByteCount = Atomic(StringArena.spareBytes)
+
+  /// The unused bytes that any vector may keep. The eager mode has few, so that small tests free strings.
+  package static var spareBytes: Int { ExecutionMode.size(4096, eager: 8) }
+
+  /// The bytes of all strings, whether a vector still refers to them or not.
+  package var byteCount: Int { filled.load(ordering: .relaxed) }
+  var isDueForReview: Bool { byteCount > reviewByteCount.load(ordering: .relaxed) }
 
   /// Bytes of the smallest chunk: chunk `c` holds the offsets from `smallest << c - smallest` on, `smallest << c` of
   /// them.
@@ -71,6 +81,7 @@ package final class StringArena: @unchecked Sendable {
     for chunk in 0..<ownChunks { origins[chunk] = UInt(bitPattern: bytes.baseAddress) }
     end = StringArena.start(of: ownChunks)
     used = end
+    filled.store(bytes.count, ordering: .relaxed)
   }
 
   deinit {
@@ -113,8 +124,7 @@ package final class StringArena: @unchecked Sendable {
       bitPattern: origins[StringArena.chunk(at: start)] &+ UInt(bitPattern: start)
     ).unsafelyUnwrapped
     place.update(from: source, count: bytes.count)
-    used += bytes.count
-    checkInvariants()
+    advance(by: bytes.count)
     return StringReference(offset: start, length: bytes.count)
   }
 
@@ -169,10 +179,16 @@ package final class StringArena: @unchecked Sendable {
     try BufferPool.checkRoom(bytes: count)
     return try adding.withLock { _ in
       if used + count > end { try openChunk(toHold: count) }
-      used += count
-      checkInvariants()
+      advance(by: count)
       return used - count
     }
+  }
+
+  @inline(__always)
+  private func advance(by count: Int) {
+    used += count
+    filled.store(byteCount &+ count, ordering: .relaxed)
+    checkInvariants()
   }
 
   /// The next string goes into the chunk that ends at `end`, which has memory.

@@ -41,6 +41,7 @@ package final class StringVector: Vector, @unchecked Sendable {
   override func close(_ gaps: RowGaps) {
     references.closeElements(gaps)
     adopt()
+    freeUnusedStrings()
   }
 
   package override func become(_ other: Vector) {
@@ -96,6 +97,7 @@ package final class StringVector: Vector, @unchecked Sendable {
   package override func removeAll() throws {
     try references.removeAll()
     adopt()
+    freeUnusedStrings()
   }
 
   /// Appends a string without a conversion.
@@ -104,8 +106,19 @@ package final class StringVector: Vector, @unchecked Sendable {
     try text.withUTF8 { try appendBytes($0) }
   }
 
+  /// Adds a string to the arena, which may be another one afterwards.
   private func add(_ bytes: UnsafeBufferPointer<UInt8>) throws -> StringReference {
-    isKnownUniquelyReferenced(&arena) ? try arena.addAlone(bytes) : try arena.add(bytes)
+    if arena.isDueForReview { return try addAfterReview(bytes) }
+    return isKnownUniquelyReferenced(&arena) ? try arena.addAlone(bytes) : try arena.add(bytes)
+  }
+
+  @inline(never)
+  private func addAfterReview(_ bytes: UnsafeBufferPointer<UInt8>) throws -> StringReference {
+    // The bytes may lie in the arena that this vector leaves.
+    try withExtendedLifetime(arena) {
+      freeUnusedStrings()
+      return try arena.add(bytes)
+    }
   }
 
   package func appendBytes(_ bytes: UnsafeBufferPointer<UInt8>) throws {
@@ -130,12 +143,12 @@ package final class StringVector: Vector, @unchecked Sendable {
   package override func append(contentsOf other: Vector) throws {
     let source = try other.converted(to: .string, scale: 0)
     let longer = StringVector(type, references: references.sharingHeader(), arena: arena)
-    try longer.reserve(source.count)
     if let strings = source as? StringVector, strings.arena === arena {
       try longer.references.append(contentsOf: strings.references)
     } else if let strings = source as? StringVector {
       try longer.copy(strings)
     } else {
+      try longer.reserve(source.count)
       for row in 0..<source.count { try longer.appendText(source.text(at: row)) }
     }
     become(longer)
@@ -143,6 +156,7 @@ package final class StringVector: Vector, @unchecked Sendable {
 
   /// Appends the strings of another arena. After an error the vector is not to be used.
   package func copy(_ strings: StringVector, on threads: (any Threads)? = nil) throws {
+    if arena.isDueForReview { freeUnusedStrings() }
     let target = try references.extend(strings.count).assumingMemoryBound(to: UInt64.self)
     adopt()
     guard let threads, strings.count >= 1 << 12 else {
@@ -174,11 +188,15 @@ package final class StringVector: Vector, @unchecked Sendable {
   }
 
   /// Writes as many strings to checked positions, all of them or none.
-  func scatter(_ values: Vector, _ selection: ResolvedIndex) throws {
-    // Strings are first appended to the arena; they have no effect until the references are written.
-    let written = StringVector(type, references: try FixedVector(.long, count: 0, capacity: values.count), arena: arena)
-    try written.append(contentsOf: values)
-    try references.scatter(written.references, selection)
+  func scatter(_ values: StringVector, _ selection: ResolvedIndex) throws {
+    // Strings are first added to the arena; they have no effect until the references are written.
+    var written: FixedVector = values.references
+    if values.arena !== arena {
+      if arena.isDueForReview { freeUnusedStrings() }
+      written = try FixedVector(.long, count: values.count)
+      try values.copy(0..<values.count, into: arena, references: written.pointer(UInt64.self))
+    }
+    try references.scatter(written, selection)
     adopt()
   }
 
@@ -190,4 +208,7 @@ package final class StringVector: Vector, @unchecked Sendable {
     references.pointer(UInt64.self)[index] = reference.bits
     adopt()
   }
+
+  package override func freeUnusedStrings() { reviewArena() }
+  package override var keepsStringsOfSource: Bool { isSmallPartOfArena }
 }

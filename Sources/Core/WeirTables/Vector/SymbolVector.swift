@@ -51,6 +51,7 @@ package final class SymbolVector: Vector, @unchecked Sendable {
   override func close(_ gaps: RowGaps) {
     codes.closeElements(gaps)
     adopt()
+    freeUnusedStrings()
   }
 
   package func symbol(at index: Int) -> String { dictionary.text(of: pointer(Int32.self)[index]) }
@@ -178,6 +179,12 @@ package final class SymbolVector: Vector, @unchecked Sendable {
   @inline(__always)
   private func isOversized(_ stringCount: Int, forRows rowCount: Int) -> Bool {
     stringCount > 2 &* rowCount &+ SymbolVector.spareStringCount && !keepsDictionary
+  }
+
+  package override func freeUnusedStrings() { if isOversized(dictionary.count, forRows: count) { compact() } }
+
+  package override var keepsStringsOfSource: Bool {
+    isOversized(dictionary.count, forRows: count) && count <= dictionary.count / 64
   }
 
   /// The code of a string that is about to be written.

@@ -77,6 +77,10 @@ package class Vector: HeapObject, @unchecked Sendable {
   /// Removes rows where the elements lie.
   /// - Precondition: `takeElements()`, and no other header since.
   func close(_ gaps: RowGaps) { subclassMustOverride() }
+  /// Copies the strings in use if the vector keeps far more of them in memory. Pointers to its elements become invalid.
+  package func freeUnusedStrings() {}
+  /// Whether it is a small part of another vector, whose strings `freeUnusedStrings` would let go at little cost.
+  package var keepsStringsOfSource: Bool { false }
   /// An empty vector of the same type, with room for `capacity` elements.
   package func emptyLike(capacity: Int) throws -> Vector { subclassMustOverride() }
 
@@ -160,6 +164,13 @@ extension Vector {
   /// The elements at `indices`; an index outside `0..<count` gives null.
   package final func gather(_ indices: [Int], _ threads: any Threads = SerialThreads()) throws -> Vector {
     try indices.withUnsafeBufferPointer { try self.gather($0, threads) }
+  }
+
+  /// The elements that remain after the removal of all others, without the strings of those.
+  package final func remaining(_ rows: [Int]) throws -> Vector {
+    let result: Vector = try gather(rows)
+    result.freeUnusedStrings()
+    return result
   }
 
   package final var isEmpty: Bool { count == 0 }

@@ -83,7 +83,7 @@ struct MetricsPage {
   /// The size of a column, which is found without reading its elements.
   private static func bytes(of column: Vector) -> Int {
     if let lists = column as? ArrayVector { return 8 * lists.count + bytes(of: lists.values) }
-    if let strings = column as? StringVector { return 8 * strings.count + strings.arena.used }
+    if let strings = column as? StringVector { return 8 * strings.count + strings.arena.byteCount }
     return column.count * column.storage.width
   }
 

@@ -222,7 +222,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The bytes of the states as a snapshot has them.
   private func memoryUsed() throws -> Int? {
     guard core is any SavedCore else { return nil }
-    return try states?.encode().reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }
+    return try states?.encode().reduce(0) { $0 + (try MemorySize.contentBytes(.vector($1))) }
   }
 
   // MARK: Rows

@@ -48,7 +48,7 @@ final class RetainedRows: HeapObject, PartitionView, SegmentedTable {
     guard let rows = try files.rows(from: offsets.lowerBound, rowsWanted: offsets.count)?.clamped(to: offsets),
       rows.offsets == offsets
     else { throw MessageBlock.gone(offsets.lowerBound, first: memory.firstOffset) }
-    let bytes: Int = try rows.columns.reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }
+    let bytes: Int = try rows.columns.reduce(0) { $0 + (try MemorySize.contentBytes(.vector($1))) }
     decoded.withLock { decoded in
       while !decoded.isEmpty, decoded.reduce(bytes, { $0 + $1.bytes }) > Self.decodedBytesMax { decoded.removeFirst() }
       decoded.append((part, rows.columns, bytes))

@@ -481,8 +481,7 @@ final class ClosureNode: Node {
     guard !captured.isEmpty else { return .function(ScriptFunction(name: name, parameters: parameters, code: code)) }
     let values = AnyVector(capacity: captured.count)
     for node in captured {
-      let value = try node.eval(frame)
-      values.push(value.heapKind == .table ? value.copy() : value.copiedForAssignment())
+      values.push(try node.eval(frame).copiedAsMember())
     }
     return .function(ScriptFunction(name: name, parameters: parameters, code: code, captures: values))
   }

@@ -37,6 +37,7 @@ struct Place {
   /// Assigns a copy of a shared value; moves a value that has no other references.
   @inline(__always)
   func assign(_ frame: Frame, _ value: consuming Cell) throws {
+    value.freeStringsOfSource()
     if case .field(let field) = kind {
       return try field.assign(frame, value.isHeap && value.isSharedObject ? value.copiedForAssignment() : value)
     }
@@ -45,19 +46,6 @@ struct Place {
   }
 
   private func assignCopy(_ frame: Frame, _ value: borrowing Cell) { cell(frame).pointee = value.copiedForAssignment() }
-}
-
-extension Cell {
-  /// Whether the object of this heap cell has other references.
-  /// - Precondition: `isHeap`.
-  package var isSharedObject: Bool {
-    var bits = bits
-    return !withUnsafeMutablePointer(to: &bits) { pointer in
-      // The bits are the one reference that this cell holds; looking at them through a reference takes none. A plain
-      // `AnyObject` would be opened as a generic argument, which takes one in builds without optimisation.
-      pointer.withMemoryRebound(to: AnyObject?.self, capacity: 1) { isKnownUniquelyReferenced(&$0.pointee) }
-    }
-  }
 }
 
 /// Puts `value` into a variable. A scalar that stood there needs no release.
