@@ -114,7 +114,7 @@ extension StandardCatalog {
 
 /// The version of the project, in one place.
 package enum WeirVersion {
-  package static let text = "0.10.0"
+  package static let text = "0.11.0"
   /// Clients choose their way to subscribe by the first number, and refuse to with that of Weir.
   static let textForClients = "3.00.5 2026.02.01 LINUX x86_64 weir/\(text)"
 }
