@@ -53,7 +53,7 @@ extension QueryContext {
     let days: Int64 = length.ticks / clock.precision.ticksPerDay
     try session.warn(
       .dayInterval, at: written.span,
-      "windows of this length are counted from midnight in UTC, as in TDengine, and no longer from local midnight",
+      "windows of this length are counted from midnight in UTC, as in TDengine, and not from local midnight",
       hint: days == 1 ? "write `1d` for local days" : "write `\(days)d`, a multiple of `1d`, for local days")
   }
 }
