@@ -18,7 +18,7 @@ final class LoginTokens: Sendable {
     let login = Login(credentials: credentials, passwordVersion: users.passwordVersion(of: credentials.user))
     return tokens.withLock { tokens in
       if let known = tokens.first(where: { $0.value == login }) { return known.key }
-      tokens = tokens.filter { $1.credentials.user != credentials.user || $1.passwordVersion >= login.passwordVersion }
+      tokens = tokens.filter { isCurrent($1) }
       let token = (0..<4).map { _ in String(UInt64.random(in: 1 << 63...UInt64.max), radix: 16) }.joined()
       tokens[token] = login
       return token
@@ -28,6 +28,11 @@ final class LoginTokens: Sendable {
   /// An unknown or ended token gives `RestCredentials.nobody`.
   func credentials(for token: String) -> RestCredentials {
     guard let login = tokens.withLock({ $0[token] }) else { return .nobody }
-    return login.passwordVersion == users.passwordVersion(of: login.credentials.user) ? login.credentials : .nobody
+    return isCurrent(login) ? login.credentials : .nobody
+  }
+
+  /// False once the user has another password, or is deleted.
+  private func isCurrent(_ login: Login) -> Bool {
+    login.passwordVersion == users.passwordVersion(of: login.credentials.user)
   }
 }
