@@ -203,6 +203,14 @@ package struct ExecutionState {
     try Interruption.check()
   }
 
+  /// As `checkCancellation`, after work that may have committed. An error of memory would deny that, so a shortage is
+  /// left to the next check.
+  @inline(__always)
+  package func checkStopRequest() throws {
+    if needsAttention { try ExecutionState.attend(flag, attention, session, checksMemory: false) }
+    try Interruption.check()
+  }
+
   /// The cheaper check for work that is always complete. It may notice a request only at its next call.
   /// - Throws: `.interrupted` when the statement is to stop, `.memory` when there is hardly any left.
   @inline(__always)
@@ -214,13 +222,13 @@ package struct ExecutionState {
   @inline(never)
   private static func attend(
     _ flag: UnsafeMutablePointer<Atomic<Bool>>, _ attention: UnsafeMutablePointer<Atomic<Bool>>,
-    _ session: Unmanaged<SessionContext>
+    _ session: Unmanaged<SessionContext>, checksMemory: Bool = true
   ) throws {
     // A helper only stops.
     guard flag != attention else { return try Interruption.check() }
     if session._withUnsafeGuaranteedRef({ $0.cancellation.confirmRequest() }) { throw ExecutionState.interrupted }
     session._withUnsafeGuaranteedRef { $0.synchronizeVectors() }
-    try MemoryWatch.checkShortage()
+    if checksMemory { try MemoryWatch.checkShortage() } else { attention.pointee.store(true, ordering: .relaxed) }
   }
 
   @inline(never)

@@ -506,7 +506,7 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   private func evaluateWhole(_ call: borrowing Call) throws -> Cell {
     let result = try evaluate(call)
     // After an interruption the result is incomplete.
-    try call.state.pointee.checkCancellation()
+    try call.state.pointee.checkStopRequest()
     return result
   }
 

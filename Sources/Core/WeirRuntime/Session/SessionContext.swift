@@ -384,4 +384,7 @@ package final class SessionContext: TableReader {
   /// - Throws: `.interrupted` when the statement was asked to stop, `.memory` when hardly any memory is left.
   @inline(__always)
   package func checkCancellation() throws { try state.pointee.checkCancellation() }
+
+  /// - Throws: only `.interrupted`, so that it may follow a commit.
+  package func checkStopRequest() throws { try state.pointee.checkStopRequest() }
 }
