@@ -68,7 +68,7 @@ package struct DamagedLogCopy {
     do {
       try SegmentedLog.verify(in: directory, on: disk)
       return nil
-    } catch let error as KernelError where error.kind == .io && error.cause != .systemLimit {
+    } catch let error as KernelError where error.isOfUnreadableFile && error.cause != .systemLimit {
       return error.text
     }
   }

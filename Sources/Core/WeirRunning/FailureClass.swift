@@ -12,20 +12,22 @@ package enum FailureClass: Equatable {
   /// The call has failed as a whole, as when the service behind a function is down. Its rows become dead letters
   /// without another call.
   case undelivered
-  /// Weir's own write has met a fault of the disk, another writer, or a Raft group without a leader. The rows wait,
-  /// and are written later.
+  /// Weir's own write has met a fault of the disk, a shortage, another writer, or a Raft group without a leader. The
+  /// rows wait, and are written later.
   case passing
   /// The batch is incomplete. No checkpoint passes it, so that a restart computes it again.
   case stop(Reason)
 
   package enum Reason {
     case interruption
-    /// A function has met a fault of the disk, another writer, or a Raft group without a leader.
+    /// A function has met a fault of the disk, another writer, or a Raft group without a leader. Or it needs more
+    /// memory than a `ShortageWait` can get it.
     case storage
   }
 
   private static let outages: [ErrorCause?] = [
-    .diskFull, .systemLimit, .deviceFailure, .writeConflict, .noLeader, .brokerOutage,
+    .diskFull, .systemLimit, .deviceFailure, .writeConflict, .noLeader, .brokerOutage, .shortage(.memory),
+    .shortage(.descriptors),
   ]
 
   /// - Parameter target: the table, if the error is that of Weir's own write; nil for a computation or a function.
@@ -38,8 +40,10 @@ package enum FailureClass: Equatable {
       self = target == nil ? .stop(.storage) : .passing
     } else if error.kind == .io {
       self = target == nil ? .undelivered : .passing
+    } else if error.kind == .memory {
+      self = .stop(.storage)
     } else {
-      self = error.kind == .memory || error.cause == .warning ? .undelivered : .rejected
+      self = error.cause == .warning ? .undelivered : .rejected
     }
   }
 

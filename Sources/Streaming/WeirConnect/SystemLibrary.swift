@@ -22,7 +22,7 @@ package struct SystemLibrary {
         self.prefix = prefix
         BrokenPipe.ignoreForSockets()
         return
-      } catch { reasons.append("\(error)") }
+      } catch  where !error.isShortage { reasons.append("\(error)") }
     }
     throw KernelError(
       .unsupported, "a library cannot be loaded: \(reasons[0])",

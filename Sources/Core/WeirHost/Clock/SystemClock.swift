@@ -2,7 +2,7 @@ import CLibrary
 
 /// The clock of the machine.
 package final class SystemClock: Clock {
-  /// Read at the first use: a script that never asks for local time should not pay for a file.
+  /// Read at the first use, which is the start of a site.
   private static let systemZone = TimeZone.local(on: LocalDisk())
 
   package init() {}

@@ -21,11 +21,20 @@ package final class DescriptorQuota: Sendable {
     return descriptor < Int32(clamping: limit.rlim_cur / 2)
   }
 
-  /// Checks the quota before a library opens descriptors of its own, as for a connection.
-  package static func check(toOpen name: String) throws(HostError) {
-    guard ofTask.value != nil else { return }
-    let probe: Int32 = LocalFile.open("/dev/null", O_RDONLY)
-    guard probe >= 0 else { throw HostError.last("open", name) }
-    close(probe)
+  /// Checks that descriptors are free, and within the quota, before a library opens its own, as for a connection.
+  /// Libraries do not tell a shortage from other errors, or even end the process.
+  /// - Throws: `.io`, `.interrupted`
+  package static func check(toOpen name: String, count: Int = 4) throws {
+    let code: Int32 = ShortageWait.opening {
+      var probes: [Int32] = []
+      defer { for probe in probes { close(probe) } }
+      for _ in 0..<count {
+        let probe: Int32 = LocalFile.openOnce("/", O_RDONLY)
+        guard probe >= 0 else { return errno }
+        probes.append(probe)
+      }
+      return 0
+    }
+    if [EMFILE, ENFILE, ECANCELED].contains(code) { throw KernelError(HostError("open", path: name, code: code)) }
   }
 }

@@ -15,6 +15,8 @@ package struct DiskFaults: Sendable {
   package var errors: DiskErrors?
   /// The next `count` calls of `map` for paths with this suffix fail with `EIO`.
   package var failingReads = (suffix: "", count: 0)
+  /// Whether the process has no descriptor left: open files work, and calls that need another fail with `EMFILE`.
+  package var lacksDescriptors = false
 
   package init(failingChange: Int? = nil, failingCount: Int = 1, lastChange: Int? = nil, capacityBytes: Int? = nil) {
     self.failingChange = failingChange

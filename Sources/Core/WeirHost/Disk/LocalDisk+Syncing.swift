@@ -18,6 +18,8 @@ extension LocalDisk {
     let queue = SyncQueue(paths)
     SyncWaiters.ofProcess.run(queue, helperCount: min(LocalDisk.waitersMax, paths.count) - 1)
     if let failure = queue.failure { throw failure }
+    // One file at a time needs one descriptor, and only the calling task can wait for it.
+    for path in queue.unopened.withLock({ $0 }) { try LocalFile(LocalDisk.expanded(path), flags: O_RDONLY).sync() }
   }
 
   /// Each name on the path is synced once in a process.
@@ -124,6 +126,8 @@ private final class SyncQueue: Sendable {
   private let paths: [String]
   private let next = Atomic(0)
   private let failed = Mutex<HostError?>(nil)
+  /// The paths for which a thread has got no descriptor.
+  let unopened = Mutex<[String]>([])
 
   init(_ paths: [String]) { self.paths = paths }
 
@@ -137,6 +141,10 @@ private final class SyncQueue: Sendable {
       guard place < paths.count else { return }
       do throws(HostError) { try LocalFile(LocalDisk.expanded(paths[place]), flags: O_RDONLY).sync() } catch {
         let failure = error
+        guard failure.cause != .shortage(.descriptors) else {
+          unopened.withLock { $0.append(paths[place]) }
+          continue
+        }
         failed.withLock { $0 = $0 ?? failure }
       }
     }

@@ -64,7 +64,12 @@ package final class LocalDisk: Disk {
 
   package func list(_ directory: String) throws(HostError) -> [String] {
     Simulation.offerTurn()
-    guard let stream = opendir(LocalDisk.native(directory)) else { throw .last("list", directory) }
+    var opened = opendir(LocalDisk.native(directory))
+    let code: Int32 = ShortageWait.opening {
+      opened = opened ?? opendir(LocalDisk.native(directory))
+      return opened == nil ? errno : 0
+    }
+    guard let stream = opened else { throw HostError("list", path: directory, code: code) }
     defer { closedir(stream) }
     return LocalDisk.names { readdir(stream) }
   }

@@ -37,6 +37,15 @@ final class LocalFile: OpenFile {
   /// otherwise be written into the file.
   /// - Returns: -1, with `errno` set, after a failure.
   static func open(_ path: String, _ flags: Int32, mode: mode_t = 0o666) -> Int32 {
+    var descriptor: Int32 = -1
+    errno = ShortageWait.opening {
+      descriptor = openOnce(path, flags, mode: mode)
+      return descriptor < 0 ? errno : 0
+    }
+    return descriptor
+  }
+
+  static func openOnce(_ path: String, _ flags: Int32, mode: mode_t = 0o666) -> Int32 {
     let lowest = CLibrary.open(SystemName.bytes(path), flags | O_CLOEXEC, mode)
     guard DescriptorQuota.allows(lowest) else {
       close(lowest)

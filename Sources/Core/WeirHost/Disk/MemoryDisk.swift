@@ -66,9 +66,15 @@ package final class MemoryDisk: Disk {
     state.withLock { state in state.faults.capacityBytes.map { max(0, min(bytes, $0 - state.usedBytes)) } ?? bytes }
   }
 
+  private func requireDescriptor(_ path: String) throws(HostError) {
+    let code: Int32 = ShortageWait.opening { state.withLock { $0.faults.lacksDescriptors } ? EMFILE : 0 }
+    if code != 0 { throw HostError("open", path: path, code: code) }
+  }
+
   // MARK: Files
 
   package func open(_ path: String, _ mode: OpenMode) throws(HostError) -> any OpenFile {
+    try requireDescriptor(path)
     let key = Self.normal(path)
     return try run { state throws(HostError) in
       switch state.visible[key] {
@@ -90,6 +96,7 @@ package final class MemoryDisk: Disk {
   package func openShared(_ path: String) throws(HostError) -> any OpenFile { try open(path, .existing) }
 
   package func map(_ path: String) throws(HostError) -> MappedFile {
+    try requireDescriptor(path)
     let content = try run { state throws(HostError) in
       try state.requirePower("read", path)
       if state.faults.failingReads.count > 0, path.hasSuffix(state.faults.failingReads.suffix) {
@@ -117,6 +124,7 @@ package final class MemoryDisk: Disk {
   }
 
   package func list(_ directory: String) throws(HostError) -> [String] {
+    try requireDescriptor(directory)
     let key = Self.normal(directory)
     return try run { state throws(HostError) in
       try state.requirePower("list", directory)
@@ -191,6 +199,7 @@ package final class MemoryDisk: Disk {
   }
 
   package func syncDirectory(_ path: String) throws(HostError) {
+    try requireDescriptor(path)
     let key = Self.normal(path)
     try run { state throws(HostError) in
       guard case .directory = state.visible[key] else {
@@ -207,6 +216,7 @@ package final class MemoryDisk: Disk {
   }
 
   package func lock(_ path: String) throws(HostError) -> LockAttempt {
+    try requireDescriptor(path)
     let key = Self.normal(path)
     return try run { state throws(HostError) in
       try state.requireParent(of: key, "lock", path)

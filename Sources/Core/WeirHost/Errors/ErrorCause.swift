@@ -18,8 +18,10 @@ package enum ErrorCause: Sendable, Equatable {
   case noLeader
   /// The brokers have not confirmed messages that were sent to them.
   case brokerOutage
-  /// The process lacks a resource or a permission of the system, such as a file descriptor.
+  /// The process lacks a permission of the system, or meets one of its limits, such as the size of a file.
   case systemLimit
+  /// Other work has the memory or the file descriptors that are needed.
+  case shortage(Shortage)
   /// A spill file cannot be made, written or read.
   case spillFailure
   /// `FileRules` reject the path.

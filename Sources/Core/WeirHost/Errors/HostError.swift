@@ -28,8 +28,8 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
     self.init(operation, path: url, code: code, detail: failure.text)
   }
 
-  /// Whether a transfer has ended because its task was asked to stop.
-  var isInterruption: Bool { code == ECANCELED && detail != nil }
+  /// Whether a transfer, or a wait for a descriptor, has ended because its task was asked to stop.
+  var isInterruption: Bool { code == ECANCELED }
 
   /// The error of the call that has just failed.
   ///
@@ -72,7 +72,9 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
     switch code {
     case ENOSPC, EDQUOT: .diskFull
     case EACCES where detail != nil: .noPrivilege
-    case EMFILE, ENFILE, ENOMEM, ENOBUFS, ENOLCK, EAGAIN, EFBIG, EACCES, EPERM, EROFS: .systemLimit
+    case EMFILE, ENFILE: .shortage(.descriptors)
+    case ENOMEM, ENOBUFS: .shortage(.memory)
+    case ENOLCK, EAGAIN, EFBIG, EACCES, EPERM, EROFS: .systemLimit
     case EIO, EBADMSG: .deviceFailure
     case HostError.notAllowed: .forbiddenPath
     default: nil

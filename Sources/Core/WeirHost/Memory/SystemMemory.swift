@@ -1,20 +1,32 @@
 import CLibrary
+import Synchronization
 
 /// The memory that is still available, by the kernel and Linux's control groups.
 ///
 /// Linux grants more memory than it has, and kills the process that uses it. So Weir checks before large allocations.
 package enum SystemMemory {
-  /// Whether `bytes` of memory are available; true when the system gives no figures.
+  private static let machineFile = KernelFile("/proc/meminfo")
+  private static let processFile = KernelFile("/proc/self/statm")
+  private static let lastUsedBytes = Atomic(0)
+
+  /// Keeps the files with these figures open from their next read on, so that they need no further descriptor.
+  package static func keepFilesOpen() { KernelFile.staysOpen.store(true, ordering: .relaxed) }
+
+  /// Whether `bytes` of memory are available.
   package static func holds(_ bytes: Int) -> Bool { bytes <= freeBytes }
 
-  /// Available bytes; `Int.max` when the system gives no figures.
+  /// Available bytes; all physical memory when the system gives no figures.
   package static var freeBytes: Int {
-    let machine = machFreeBytes() ?? kernelText(at: "/proc/meminfo").flatMap(freeBytes(meminfo:)) ?? .max
+    let machine = machFreeBytes() ?? machineFile.text.flatMap(freeBytes(meminfo:)) ?? SystemPages.physicalBytes
     return min(machine, ControlGroups.current.freeBytes)
   }
 
-  /// The resident memory of this process.
-  package static var usedBytes: Int { machResidentBytes() ?? processBytes(field: 1) }
+  /// The resident memory of this process; the last figure when the system gives none.
+  package static var usedBytes: Int {
+    let bytes = machResidentBytes() ?? processBytes(field: 1)
+    if bytes > 0 { lastUsedBytes.store(bytes, ordering: .relaxed) }
+    return bytes > 0 ? bytes : lastUsedBytes.load(ordering: .relaxed)
+  }
 
   /// Free memory, reclaimable caches and free swap.
   /// - Parameter meminfo: lines such as `MemAvailable:    1024 kB`.
@@ -40,7 +52,7 @@ package enum SystemMemory {
 
   /// A field of `/proc/self/statm`, in bytes: 0 is the address space, 1 the resident memory, 5 data and stack.
   static func processBytes(field: Int) -> Int {
-    let pages = kernelText(at: "/proc/self/statm")?.split(separator: " ").dropFirst(field).first.flatMap { Int($0) }
+    let pages = processFile.text?.split(separator: " ").dropFirst(field).first.flatMap { Int($0) }
     return (pages ?? 0) * sysconf(Int32(_SC_PAGESIZE))
   }
 

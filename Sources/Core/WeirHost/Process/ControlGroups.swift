@@ -1,12 +1,10 @@
-import CLibrary
-
 /// The control groups of a process, which limit its memory and processor time (cgroups(7)).
 ///
 /// A group is bound by its own limits and by those of all its ancestors. Inside a container the mounted root is the
 /// container's group, and the other directories may not exist.
 package struct ControlGroups: Sendable {
-  /// The directories with a memory limit, and the names of their files for the limit and the usage.
-  private var memory: [(directory: String, limit: String, used: String)] = []
+  /// The files of the groups with a memory limit.
+  private var memory: [(limit: KernelFile, used: KernelFile, stat: KernelFile)] = []
   private let root: String
   private let membership: String
 
@@ -22,16 +20,20 @@ package struct ControlGroups: Sendable {
       directories(of: "").flatMap { [($0, "memory.max", "memory.current"), ($0, "memory.high", "memory.current")] }
       + directories(of: "memory").map { ($0, "memory.limit_in_bytes", "memory.usage_in_bytes") }
     // Without a limit, version 2 says `max` and version 1 gives a number close to 2^63.
-    memory = groups.filter { Self.numbers(at: "\($0.0)/\($0.1)").first ?? .max < 1 << 62 }
+    memory = groups.filter { Self.numbers(at: "\($0.0)/\($0.1)").first ?? .max < 1 << 62 }.map {
+      (KernelFile("\($0.0)/\($0.1)"), KernelFile("\($0.0)/\($0.2)"), KernelFile("\($0.0)/memory.stat"))
+    }
   }
 
   /// The least memory that any of the groups has left; `Int.max` without a limit.
   package var freeBytes: Int {
     memory.compactMap { group in
-      let text = { kernelText(at: "\(group.directory)/\($0 as String)") ?? "" }
-      return SystemMemory.freeBytes(limit: text(group.limit), used: text(group.used), stat: text("memory.stat"))
+      SystemMemory.freeBytes(limit: group.limit.text ?? "", used: group.used.text ?? "", stat: group.stat.text ?? "")
     }.min() ?? .max
   }
+
+  /// The least limit of memory among the groups of this process; `Int.max` without one.
+  package static var bytesMax: Int { current.memory.compactMap { numbers(in: $0.limit.text).first }.min() ?? .max }
 
   /// The least quota of processor time, in processors and rounded up; `Int.max` without a quota.
   package var processorsMax: Int {
@@ -59,8 +61,10 @@ package struct ControlGroups: Sendable {
     return directories
   }
 
-  private static func numbers(at path: String) -> [Int] {
-    kernelText(at: path)?.fields(separator: "\n")[0].fields(separator: " ").compactMap { Int($0) } ?? []
+  private static func numbers(at path: String) -> [Int] { numbers(in: kernelText(at: path)) }
+
+  private static func numbers(in text: String?) -> [Int] {
+    text?.fields(separator: "\n")[0].fields(separator: " ").compactMap { Int($0) } ?? []
   }
 }
 
@@ -76,16 +80,5 @@ extension String {
       }
     }
     return fields
-  }
-}
-
-/// The first 8 KiB of a file of the kernel; nil when it does not exist. A simulated disk does not replace these files.
-func kernelText(at path: String) -> String? {
-  let file = open(path, O_RDONLY | O_CLOEXEC)
-  guard file >= 0 else { return nil }
-  defer { close(file) }
-  return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 8192) { bytes in
-    let count = read(file, bytes.baseAddress, bytes.count)
-    return count < 0 ? nil : String(decoding: UnsafeBufferPointer(rebasing: bytes[..<count]), as: UTF8.self)
   }
 }

@@ -12,6 +12,7 @@ package struct DynamicLibrary: @unchecked Sendable {
   /// - Throws: `.io` with the loader's message.
   /// - Precondition: `isSupported`.
   package init(_ name: String) throws {
+    try DescriptorQuota.check(toOpen: name)
     guard let handle = dlopen(SystemName.bytes(name), RTLD_LAZY | RTLD_LOCAL) else {
       // The loader gives no code, only its message.
       let reason = dlerror().map { SystemName.text($0) } ?? "cannot load \(name)"

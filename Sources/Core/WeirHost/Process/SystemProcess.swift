@@ -22,6 +22,7 @@ package enum SystemProcess {
       limit.rlim_cur = limit.rlim_max
       _ = Resource.openFiles.setLimit(limit)
     }
+    SystemMemory.keepFilesOpen()
   }
 
   /// Ends the process normally: buffers of the C library are written.

@@ -20,6 +20,10 @@ package final class Simulation: @unchecked Sendable {
   private var random: SeededRandom
   private var taskCount = 0
   private var waitCount = 0
+  /// The time until which its tasks get no memory.
+  private let memoryShortageEnd = Atomic<Int64>(0)
+  /// Spares all other processes the look at the task.
+  private static let hasRefusedMemory = Atomic(false)
 
   /// 2024.01.01T00:00:00, a Monday.
   package static let usualStart: Int64 = 1_704_067_200_000_000_000
@@ -38,6 +42,20 @@ package final class Simulation: @unchecked Sendable {
   }
 
   deinit { gate.deallocate() }
+
+  // MARK: Memory
+
+  /// Refuses the checked allocations of its tasks for a time from now on, as if other work had filled the memory.
+  package func refuseMemory(forNanoseconds nanoseconds: Int64) {
+    Self.hasRefusedMemory.store(true, ordering: .relaxed)
+    memoryShortageEnd.store(monotonicNanoseconds().clampedSum(nanoseconds), ordering: .relaxed)
+  }
+
+  /// Whether the calling task belongs to a simulation that refuses memory.
+  package static var lacksMemory: Bool {
+    guard hasRefusedMemory.load(ordering: .relaxed), let own = SimulatedTask.current?.simulation else { return false }
+    return own.monotonicNanoseconds() < own.memoryShortageEnd.load(ordering: .relaxed)
+  }
 
   // MARK: Turns
 

@@ -52,10 +52,15 @@ package final class Monitor: Sendable {
     noteHolder()
   }
 
-  private func noteHolder() { holder.store(TaskID.current.address, ordering: .relaxed) }
+  private func noteHolder() {
+    let context = TaskContext.current
+    context.pointee.lockCount &+= 1
+    holder.store(UInt(bitPattern: context), ordering: .relaxed)
+  }
 
   @usableFromInline
   func release() {
+    TaskContext.current.pointee.lockCount &-= 1
     holder.store(0, ordering: .relaxed)
     lock.unlock()
   }

@@ -10,6 +10,8 @@ struct TaskContext {
   var stopGrace: StopFlag.Grace = .none
   /// Whether the task is inside the body of a parallel loop.
   var isInsideLoop = false
+  /// See `TaskID.holdsLock`.
+  var lockCount = 0
   /// Nil outside of simulations.
   var simulated: SimulatedTask?
   /// The values of `TaskLocal`s.
@@ -69,6 +71,12 @@ package struct TaskID: Hashable, Sendable {
 
   /// Whether the calling task runs the body of a parallel loop. Its own loops then use no other thread.
   package static var isInsideLoop: Bool { TaskContext.current.pointee.isInsideLoop }
+
+  /// Whether the calling task, or the one whose loop it helps with, holds a `Monitor` or a `TaskLock` of shared data.
+  static var holdsLock: Bool {
+    let context = TaskContext.current
+    return context.pointee.lockCount > 0 || context.pointee.leader?.pointee.lockCount ?? 0 > 0
+  }
 
   /// A task-local address for the outermost stream engine that the calling task holds. It is set for each row, so it
   /// counts no references, unlike a `TaskLocal`.

@@ -7,8 +7,10 @@ package struct TaskLock: ~Copyable {
   private let waiterCount = Atomic(0)
   /// Made by the first task that has to wait.
   private let waiters = AtomicLazyReference<Monitor>()
+  private let guardsData: Bool
 
-  package init() {}
+  /// - Parameter guardsData: false for a lock that only orders the steps of a pipeline. See `TaskID.holdsLock`.
+  package init(guardsData: Bool = true) { self.guardsData = guardsData }
 
   /// The task that holds the lock; nil when it is free.
   package var owner: TaskID? {
@@ -35,8 +37,11 @@ package struct TaskLock: ~Copyable {
 
   /// Offers no turn. A waiter holds the monitor, which `release` may need while its caller holds a `Mutex`.
   private func tryTake(for context: UnsafeMutablePointer<TaskContext>) -> Bool {
-    holder.compareExchange(expected: 0, desired: UInt(bitPattern: context), ordering: .sequentiallyConsistent)
+    let isTaken: Bool =
+      holder.compareExchange(expected: 0, desired: UInt(bitPattern: context), ordering: .sequentiallyConsistent)
       .exchanged
+    if isTaken, guardsData { context.pointee.lockCount &+= 1 }
+    return isTaken
   }
 
   /// Takes the lock; waits also when the task is asked to stop.
@@ -79,6 +84,7 @@ package struct TaskLock: ~Copyable {
 
   /// - Precondition: this task holds the lock.
   package func release() {
+    if guardsData { TaskContext.current.pointee.lockCount &-= 1 }
     holder.store(0, ordering: .sequentiallyConsistent)
     // In this order, and the other way round in the task that waits: one of the two sees the other.
     guard waiterCount.load(ordering: .sequentiallyConsistent) > 0, let monitor = waiters.load() else { return }

@@ -42,7 +42,8 @@ final class QueryAttempt {
     session.attempt = attempt
     defer { session.attempt = reader }
     do {
-      let value = try body()
+      let value = try ShortageWait.withFallback(
+        if: { try attempt.canBeGivenUp() && shape.properties.isRepeatable(shape) }, body)
       if attempt.hasEffects { reader?.noteEffects() } else { try reader?.noteRun(of: shape) }
       return value
     } catch {

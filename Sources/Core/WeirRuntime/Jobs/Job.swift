@@ -102,6 +102,7 @@ package final class Job: @unchecked Sendable {
   }
 
   private func begin(on board: JobBoard) -> State {
+    ShortageWait.leave()
     board.add("Start the job [\(id)]: \(description)", to: self)
     let state = call(on: board)
     if case .failed(let error) = board.canceledOrNot(self, state) {

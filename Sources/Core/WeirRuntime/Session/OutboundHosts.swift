@@ -49,7 +49,7 @@ extension SessionContext {
     if let restriction, !restriction.hosts.contains(address) {
       throw SessionPolicy.refusal(to: "connect to `\(address)`")
     }
-    do { try DescriptorQuota.check(toOpen: "\(address)") } catch { throw KernelError(converting: error) }
+    try DescriptorQuota.check(toOpen: "\(address)")
     if needsOutboundHosts { try (policy?.hosts ?? site.settings.configuration.outboundHosts).require(address) }
   }
 }

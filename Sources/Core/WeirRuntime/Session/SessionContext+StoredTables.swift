@@ -10,7 +10,9 @@ extension SessionContext {
   package func storeTables() throws {
     if let database = try databases.existing(Self.tableDirectory) {
       for name in database.tableNames where shared.value(name) == nil {
-        do { try share(Cell(object: try databases.table(name, in: database), kind: .resource), as: name) } catch {
+        do { try share(Cell(object: try databases.table(name, in: database), kind: .resource), as: name) } catch
+          where !error.isShortage
+        {
           // A damaged table does not keep the others from being used.
           notify("weir: the table `\(name)` cannot be opened: \(ScriptError(error, at: .none).text)")
         }

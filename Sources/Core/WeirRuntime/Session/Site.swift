@@ -52,6 +52,8 @@ package final class Site: Sendable {
     SpareNotice.receiver.withLock { $0 = Callback { SessionContext.ofTask.value?.site.notifyOnce([$0]) } }
     self.host = host
     clientPolicy = SessionPolicy(forClientsOf: settings, on: host.disk)
+    // Later, the process may have no descriptor for the file of the zone, and would keep UTC for good.
+    _ = host.clock.localZone
     users = settings.commonLogins?.users ?? UserDirectory(settings, on: host)
     logins = settings.commonLogins ?? RemoteLogins(password: settings.remote.password, users)
     let own = settings.configuration.localSite

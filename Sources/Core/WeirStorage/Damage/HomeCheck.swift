@@ -64,7 +64,7 @@ package final class HomeCheck {
         try Interruption.check()
         let known = KernelError(converting: error)
         // A lack of resources says nothing about the file, so it is no damage and must not cost any rows.
-        if known.kind == .memory || known.cause == .diskFull || known.cause == .systemLimit { throw error }
+        if known.kind == .memory || known.isShortage || [.diskFull, .systemLimit].contains(known.cause) { throw error }
         text = known.text
       }
     }

@@ -13,7 +13,7 @@ extension Database {
     var unreadable: Set<String> = []
     for number in numbers.sorted() {
       let version: DatabaseTableVersion
-      do { version = try readVersion(of: number) } catch let error as KernelError where error.kind == .io {
+      do { version = try readVersion(of: number) } catch let error as KernelError where error.isOfUnreadableFile {
         // The table keeps all its files, and reports the error when it is opened.
         unreadable.insert(Database.folder(of: number))
         known.formUnion(try Database.logs(of: number, in: path, on: disk))

@@ -43,6 +43,7 @@ package enum BufferPool {
     mutating func use(_ capacity: Int) {
       turnover += 1
       usedBytes += capacity
+      ShortageWait.ofTask?.heldBytes.add(capacity, ordering: .relaxed)
       usedBytesMax = max(usedBytesMax, usedBytes)
     }
 
@@ -58,6 +59,7 @@ package enum BufferPool {
   /// - Parameter grows: whether more is going to be needed: then an idle block that is larger is as good.
   package static func allocate(_ bytes: Int, grows: Bool = false) throws -> (UnsafeMutableRawPointer, Int) {
     if AllocationFault.refusesNext() { throw outOfMemory(bytes) }
+    if bytes >= watchedBytesMin, Simulation.lacksMemory, try !obtainRoom(bytes) { throw outOfMemory(bytes) }
     guard bytes >= pooledBytesMin else {
       if bytes >= watchedBytesMin { try MemoryWatch.checkSmallBlock() }
       let capacity = max(bytes, 16)
@@ -81,6 +83,7 @@ package enum BufferPool {
       free(base)
       return
     }
+    ShortageWait.ofTask?.heldBytes.subtract(capacity, ordering: .relaxed)
     let kept = idle.withLock { state -> Bool in
       state.usedBytes -= capacity
       state.turnover += 1
@@ -107,7 +110,7 @@ package enum BufferPool {
     else { return nil }
     try Interruption.check()
     let larger = sizeClass(bytes)
-    guard fitsInMemory(larger - capacity), let moved = weir_grow_pages(base, capacity, larger) else { return nil }
+    guard try obtainRoom(larger - capacity), let moved = weir_grow_pages(base, capacity, larger) else { return nil }
     idle.withLock { $0.use(larger - capacity) }
     return (moved, larger)
   }
@@ -116,11 +119,14 @@ package enum BufferPool {
   /// - Throws: `.memory`, `.interrupted`
   static func count(_ bytes: Int, _ obtain: () -> Bool) throws {
     try Interruption.check()
-    guard !AllocationFault.refusesNext(), fitsInMemory(bytes), obtain() else { throw outOfMemory(bytes) }
+    guard !AllocationFault.refusesNext(), try obtainRoom(bytes), obtain() else { throw outOfMemory(bytes) }
     idle.withLock { $0.use(bytes) }
   }
 
-  static func uncount(_ bytes: Int) { idle.withLock { $0.usedBytes -= bytes } }
+  static func uncount(_ bytes: Int) {
+    ShortageWait.ofTask?.heldBytes.subtract(bytes, ordering: .relaxed)
+    idle.withLock { $0.usedBytes -= bytes }
+  }
 
   /// Makes `malloc` keep freed memory, too. Only for the command, not for a program that embeds Weir.
   /// Under a tight limit of the address space it makes `malloc` take little of that instead.
@@ -237,7 +243,7 @@ package enum BufferPool {
     let make = {
       capacity < hugeBytesMin ? SystemPages.allocate(capacity, alignment: 64) : weir_map_huge_pages(capacity)
     }
-    guard fitsInMemory(capacity), let base = make() ?? withoutIdle(make) else { throw outOfMemory(capacity) }
+    guard try obtainRoom(capacity), let base = make() ?? withoutIdle(make) else { throw outOfMemory(capacity) }
     return base
   }
 
@@ -247,22 +253,33 @@ package enum BufferPool {
     return make()
   }
 
+  /// Whether the limits allow so many bytes more. A step of a pipeline waits until they do.
+  /// - Throws: `.interrupted`
+  private static func obtainRoom(_ bytes: Int) throws -> Bool {
+    if Unfailing.isRunning || fitsInMemory(bytes, .none) { return true }
+    // Small statements have to work in a full process, such as those that ask what has happened.
+    if bytes < watchedBytesMin, fitsInMemory(bytes, .small) { return true }
+    return try ShortageWait.ofTask?.awaitMemory(bytes) { fitsInMemory(bytes, $0) } ?? false
+  }
+
   /// Linux promises more memory than it has and kills the process that believes it: ask first, for what is large and
   /// now and then for the rest.
-  private static func fitsInMemory(_ bytes: Int) -> Bool {
-    if Unfailing.isRunning { return true }
-    if !MemoryLimit.holds(bytes, pooled: memory.used) {
-      guard bytes < MemoryLimit.bytes, MemoryPressure.relieve(until: { MemoryLimit.holds(bytes, pooled: memory.used) })
-      else { return false }
-    }
-    guard fitsInAddressSpace(bytes) else { return false }
+  private static func fitsInMemory(_ bytes: Int, _ margin: MemoryMargin) -> Bool {
+    if margin != .large, Simulation.lacksMemory { return false }
+    func isWithinLimit() -> Bool { MemoryLimit.holds(bytes, pooled: memory.used, margin) }
+    guard isWithinLimit() || bytes < MemoryLimit.bytes && MemoryPressure.relieve(until: isWithinLimit),
+      fitsInAddressSpace(bytes)
+    else { return false }
     let isLarge = bytes >= askedBytesMin
     guard isLarge || unaskedBytes.add(bytes, ordering: .relaxed).newValue >= askedBytesMin else { return true }
     unaskedBytes.store(0, ordering: .relaxed)
     if isLarge, bytes > SystemPages.physicalBytes || !SystemPages.canMap(bytes) { return false }
-    if SystemMemory.holds(bytes + spareBytes) { return true }
+    let needed = bytes + margin.spare(spareBytes)
     // What is kept for the next one may be what is missing.
-    return MemoryPressure.relieve { SystemMemory.holds(bytes + spareBytes) }
+    if SystemMemory.holds(needed) || MemoryPressure.relieve(until: { SystemMemory.holds(needed) }) { return true }
+    // The system is asked again for the next block, however small.
+    unaskedBytes.store(askedBytesMin, ordering: .relaxed)
+    return false
   }
 
   private static func fitsInAddressSpace(_ bytes: Int) -> Bool {
@@ -313,12 +330,16 @@ package enum BufferPool {
 
   private static func checkRoom(_ count: Int, bytesEach: Int) throws {
     let (bytes, overflow) = count.multipliedReportingOverflow(by: bytesEach)
-    guard !overflow, bytes <= allocationBytesMax, !AllocationFault.refusesNext(), fitsInMemory(bytes) else {
+    guard !overflow, bytes <= allocationBytesMax, !AllocationFault.refusesNext(), try obtainRoom(bytes) else {
       throw outOfMemory(overflow ? .max : bytes)
     }
   }
 
   private static func outOfMemory(_ bytes: Int) -> KernelError {
+    bytes < MemoryWatch.roomBytes ? refusal(bytes).caused(by: .shortage(.memory)) : refusal(bytes)
+  }
+
+  private static func refusal(_ bytes: Int) -> KernelError {
     let limit = MemoryLimit.bytes
     guard limit == .max else {
       return .memory("out of memory: \(bytes) bytes more, and `maxMemSize` is \(limit >> 20) MB")

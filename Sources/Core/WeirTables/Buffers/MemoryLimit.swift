@@ -12,6 +12,7 @@ package enum MemoryLimit {
   package static func set(gigabytes: Double) throws {
     guard gigabytes > 0 else { throw KernelError.value("the most memory must be more than 0 GB") }
     let bytes = Int(min(gigabytes, 1e9) * 1_073_741_824)
+    SystemMemory.keepFilesOpen()
     if bytes <= SystemMemory.usedBytes { BufferPool.giveBackIdle() }
     let used = SystemMemory.usedBytes
     guard bytes > used else {
@@ -22,14 +23,14 @@ package enum MemoryLimit {
 
   /// Whether the process may hold `more` bytes beside its present ones.
   /// - Parameter pooled: bytes of blocks in use, which need not have been touched yet.
-  static func holds(_ more: Int, pooled: Int) -> Bool {
-    let limit = bytes
+  static func holds(_ more: Int, pooled: Int, _ margin: MemoryMargin) -> Bool {
+    let limit = margin.limit(bytes)
     if limit == .max { return true }
     // Measuring reads a file of the system, so small blocks share one measurement.
-    let step = limit / 512
+    let step = bytes / 512
     if more < step, unmeasuredBytes.add(more, ordering: .relaxed).newValue < step { return true }
     let fits = max(SystemMemory.usedBytes, pooled) <= limit - more
-    unmeasuredBytes.store(fits ? 0 : step, ordering: .relaxed)
+    unmeasuredBytes.store(fits && margin == .none ? 0 : step, ordering: .relaxed)
     return fits
   }
 
@@ -43,8 +44,8 @@ package enum MemoryLimit {
   }
 
   /// Whether the process holds more than it may.
-  static var isExceeded: Bool {
-    let limit = bytes
+  static func isExceeded(_ margin: MemoryMargin = .none) -> Bool {
+    let limit = margin.limit(bytes)
     return limit < .max && SystemMemory.usedBytes > limit
   }
 }

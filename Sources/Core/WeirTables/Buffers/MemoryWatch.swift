@@ -6,7 +6,8 @@ import WeirHost
 ///
 /// A thread polls, seldom while much memory is free and every few milliseconds when little is, so that loops and calls
 /// need no counters. When memory runs short it raises the stop flags of all sessions. The first statement that sees its
-/// flag fails with an error; the others wait until its memory is free.
+/// flag fails with an error; the others wait until its memory is free. A pipeline fails only if it goes on growing, and
+/// waits before its next step instead.
 package enum MemoryWatch {
   private struct State {
     /// Addresses of `StopFlag.Flag`s.
@@ -20,6 +21,16 @@ package enum MemoryWatch {
   /// Whether the flags were raised since memory was last found sufficient. They are raised for other reasons too, and
   /// to look at the memory takes as long as a small statement.
   private static let wasShort = Atomic(false)
+  /// After a statement has failed above `maxMemSize`, the others run up to this size of the process. They have to ask
+  /// for the health of pipelines, and to free memory.
+  private static let toleratedBytes = Atomic(0)
+  /// The resident memory at the first session, which no work can have.
+  private static let startBytes = SystemMemory.usedBytes
+
+  /// The most memory that one piece of work could get if no other held any.
+  package static var roomBytes: Int {
+    min(MemoryLimit.bytes, AddressSpace.bytesMax, SystemPages.physicalBytes, ControlGroups.bytesMax) - startBytes
+  }
 
   /// No machine fills its memory faster.
   private static let bytesPerMillisecond = 16 << 20
@@ -50,6 +61,7 @@ package enum MemoryWatch {
   private static func watch() {
     let pause = Monitor()
     var waited = 0
+    _ = startBytes
     while raiseFlags() {
       if waited >= millisecondsMax {
         MemoryPressure.releaseExpired()
@@ -71,7 +83,8 @@ package enum MemoryWatch {
   /// Raises the flags when memory is short.
   /// - Returns: false when there are none any more.
   private static func raiseFlags() -> Bool {
-    let isShort = isShort
+    let isShort = isShort()
+    if !isShort { toleratedBytes.store(0, ordering: .relaxed) }
     return state.withLock { state in
       if isShort {
         wasShort.store(true, ordering: .sequentiallyConsistent)
@@ -85,23 +98,25 @@ package enum MemoryWatch {
 
   /// Less is left than has to be spare, and less than this process holds: one that holds little does not fill the
   /// machine, and goes on. Or the process holds more than it may.
-  private static var isShort: Bool {
-    MemoryLimit.isExceeded || isMachineShort
+  private static func isShort(_ margin: MemoryMargin = .none) -> Bool {
+    MemoryLimit.isExceeded(margin) || isMachineShort(margin)
   }
 
-  private static var isMachineShort: Bool {
+  private static func isMachineShort(_ margin: MemoryMargin = .none) -> Bool {
     if isAddressSpaceShort { return true }
     let free = SystemMemory.freeBytes
-    return free < BufferPool.spareBytes && free < SystemMemory.usedBytes
+    return free < margin.spare(BufferPool.spareBytes) && free < SystemMemory.usedBytes
   }
 
   private static var isAddressSpaceShort: Bool { !BufferPool.hasAddresses(0, leaving: AddressSpace.spareBytes * 3 / 4) }
 
-  private static var shortage: KernelError {
+  private static var shortage: KernelError { refusal.caused(by: .shortage(.memory)) }
+
+  private static var refusal: KernelError {
     if isAddressSpaceShort {
       return .memory("out of memory: the \(AddressSpace.bytesMax >> 20) MB that `ulimit` allows are in use")
     }
-    return MemoryLimit.isExceeded
+    return MemoryLimit.isExceeded()
       ? .memory("out of memory: more than \(MemoryLimit.bytes >> 20) MB are in use, and `maxMemSize` allows no more")
       : .memory("out of memory: less than \(BufferPool.spareBytes >> 20) MB are left")
   }
@@ -117,22 +132,47 @@ package enum MemoryWatch {
   /// Stops a walk whose result grows in blocks that no pool counts. It has the margin of `checkSmallBlock`.
   /// - Throws: `.memory`, also when the machine has hardly any left.
   static func checkGrowth() throws {
-    guard wasShort.load(ordering: .relaxed) else { return }
+    guard wasShort.load(ordering: .relaxed), !Unfailing.isRunning else { return }
+    if let wait = ShortageWait.ofTask { return try checkGrowth(of: wait) }
     try checkSmallBlock()
-    guard !isMachineShort || MemoryPressure.relieve(until: { !isMachineShort }) else { throw shortage }
+    guard !isMachineShort() || MemoryPressure.relieve(until: { !isMachineShort() }) else { throw shortage }
+  }
+
+  /// Other work is refused while memory is short, so further growth is that of the step, and no wait would end it.
+  private static func checkGrowth(of step: ShortageWait) throws {
+    guard isShort() else { return wasShort.store(false, ordering: .sequentiallyConsistent) }
+    let used = SystemMemory.usedBytes
+    let (isFirst, first) = step.firstExcessBytes.compareExchange(expected: 0, desired: used, ordering: .relaxed)
+    let margin = min(MemoryLimit.bytes / 4, AddressSpace.spareBytes / 4, BufferPool.spareBytes / 2)
+    guard isFirst || used - first < margin || MemoryPressure.relieve(until: { !isShort() }) else { throw shortage }
+  }
+
+  /// Holds a step of a pipeline back while memory is short. Small allocations are not checked, so it could not wait
+  /// later.
+  /// - Throws: `.interrupted`
+  package static func awaitRoomForStep() throws {
+    guard wasShort.load(ordering: .relaxed), let wait = ShortageWait.ofTask, !wait.holdsUpScripts else { return }
+    func hasRoom(_ margin: MemoryMargin) -> Bool { !isShort(margin) || MemoryPressure.relieve { !isShort(margin) } }
+    guard hasRoom(.none) else { return _ = try wait.awaitMemory(0, until: hasRoom) }
+    wasShort.store(false, ordering: .sequentiallyConsistent)
   }
 
   /// Called by a session whose flag was raised.
   /// - Throws: `.memory` when hardly any is left; `.interrupted` while waiting for another statement to end.
   package static func checkShortage() throws {
     guard wasShort.load(ordering: .sequentiallyConsistent) else { return }
+    if let wait = ShortageWait.ofTask { return try checkGrowth(of: wait) }
     let pause = Monitor()
-    while isShort {
-      if MemoryPressure.relieve(until: { !isShort }) { return }
+    while isShort() {
+      if SystemMemory.usedBytes <= toleratedBytes.load(ordering: .relaxed), !isMachineShort() { return }
+      if MemoryPressure.relieve(until: { !isShort() }) { return }
       let mayEnd = state.withLock { state in
         guard state.looksToWait == 0 else { return false }
         state.looksToWait = looksBetweenEnds
         return true
+      }
+      if mayEnd, case let limit = MemoryLimit.bytes, limit < .max {
+        toleratedBytes.store(min(SystemMemory.usedBytes + limit / 128, limit + limit / 4), ordering: .relaxed)
       }
       if mayEnd { throw shortage }
       pause.withLock { pause.wait(milliseconds: 10) }

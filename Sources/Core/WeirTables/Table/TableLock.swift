@@ -7,7 +7,7 @@ import WeirHost
 /// one, nobody passes it.
 package final class TableLock: @unchecked Sendable {
   // Unchecked: the lock guards itself; `isAtWork` is touched by the task that holds it.
-  private let lock = TaskLock()
+  private let lock: TaskLock
   /// The task that holds the lock keeps it between its statements.
   private let isKept = Atomic(false)
   /// Whether a statement of that task is at work.
@@ -24,7 +24,8 @@ package final class TableLock: @unchecked Sendable {
     var tasks: [TaskID] = []
   }
 
-  package init() {}
+  /// - Parameter guardsData: as for `TaskLock`.
+  package init(guardsData: Bool = true) { lock = TaskLock(guardsData: guardsData) }
 
   static let conflict = KernelError.value(
     "Concurrent access to an unshared table is not allowed. Share the table first.")

@@ -113,7 +113,8 @@ enum BackupCall {
     }
     var found: [(table: String, path: String)] = []
     for (name, partition) in chosen {
-      do { _ = try backup.rows(of: name, in: partition) } catch let error as KernelError where error.kind == .io {
+      do { _ = try backup.rows(of: name, in: partition) } catch let error as KernelError where error.isOfUnreadableFile
+      {
         found.append((name, partition.path))
       }
     }

@@ -109,7 +109,7 @@ final class WideShard {
 
   private func syncing<Value>(_ body: () throws -> Value) throws -> Value {
     do { return try onDisk(body) } catch let error as KernelError {
-      if error.cause != .diskFull { failure = error }
+      if error.cause != .diskFull, !error.isShortage { failure = error }
       throw error
     }
   }

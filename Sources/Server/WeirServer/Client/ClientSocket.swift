@@ -27,12 +27,7 @@ package final class ClientSocket: WireChannel {
     self.deadline = deadline
     let tls = address.usesTLS ? try TLSContext(trusting: address.authorityFile, on: Host.system.disk) : nil
     BrokenPipe.ignoreForSockets()
-    let loop = Self.loops.withLock { loops in
-      let loop = loops[SystemProcess.id] ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
-      loops[SystemProcess.id] = loop
-      return loop
-    }
-    connecting = ClientBootstrap(group: loop)
+    connecting = ClientBootstrap(group: try Self.loop())
       .channelOption(.autoRead, value: false)
       .channelOption(.tcpOption(.tcp_nodelay), value: 1)
       .channelOption(.socketOption(.so_keepalive), value: 1)
@@ -49,6 +44,17 @@ package final class ClientSocket: WireChannel {
       try queue.attach(to: channel)
     }.whenFailure { [queue] in queue.fail($0) }
     try wait(stalls: false) { $0.channel != nil }
+  }
+
+  /// The loop of all outgoing connections.
+  static func loop() throws -> any EventLoop {
+    if let known = loops.withLock({ $0[SystemProcess.id] }) { return known.next() }
+    try MultiThreadedEventLoopGroup.requireDescriptors()
+    return loops.withLock { loops in
+      let group = loops[SystemProcess.id] ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
+      loops[SystemProcess.id] = group
+      return group.next()
+    }
   }
 
   deinit {

@@ -16,7 +16,6 @@ final class HTTPLink {
   let host: String
   let port: Int
   private let tls: TLSContext?
-  private let group: MultiThreadedEventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
   private var channel: (any Channel)?
 
   /// - Parameter tls: nil for a connection without encryption.
@@ -26,8 +25,7 @@ final class HTTPLink {
     self.tls = tls
   }
 
-  // The outcome of each request is known by then.
-  deinit { try? group.syncShutdownGracefully() }
+  deinit { channel?.close(promise: nil) }
 
   private var authority: String { host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
@@ -57,7 +55,7 @@ final class HTTPLink {
   private func send(
     _ head: HTTPRequestHead, _ body: [UInt8], _ timeout: TimeAmount?, _ isInterruptible: Bool
   ) throws -> HTTPClient.Reply {
-    let loop: any EventLoop = group.next()
+    let loop: any EventLoop = try ClientSocket.loop()
     let answer: EventLoopPromise<(HTTPClient.Reply, any Channel)> = loop.makePromise()
     let begin: @Sendable (any Channel) throws -> Void = { channel in
       answer.futureResult.whenFailure { _ in channel.close(promise: nil) }

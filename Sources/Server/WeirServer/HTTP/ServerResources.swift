@@ -152,6 +152,11 @@ package final class ServerResources: Sendable {
   }
 }
 
+extension MultiThreadedEventLoopGroup {
+  /// A new loop ends the process if it does not get its three descriptors. This asks for those of four loops.
+  static func requireDescriptors() throws { try DescriptorQuota.check(toOpen: "an event loop", count: 12) }
+}
+
 extension Channel {
   fileprivate var isFromOwnAccount: Bool {
     guard let peer = remoteAddress?.end, let local = localAddress?.end else { return false }

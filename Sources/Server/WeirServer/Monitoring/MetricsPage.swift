@@ -24,7 +24,11 @@ struct MetricsPage {
     add(gauge: "memory_bytes", "The resident memory of the process.", SystemMemory.usedBytes)
     if MemoryLimit.bytes < .max { add(gauge: "memory_limit_bytes", "The setting maxMemSize.", MemoryLimit.bytes) }
     let (disk, home) = (server.site.host.disk, server.site.settings.directory)
-    add(gauge: "disk_used_bytes", "The size of the files in the home.", try server.homeSize.bytes(of: server.site))
+    do {
+      add(gauge: "disk_used_bytes", "The size of the files in the home.", try server.homeSize.bytes(of: server.site))
+    } catch  where error.isShortage {
+      // The other metrics are needed most in a shortage.
+    }
     if let free = disk.freeBytes(at: home) ?? disk.freeBytes(at: FilePath.parent(of: home)) {
       add(gauge: "disk_free_bytes", "The free room on the file system of the home.", free)
     }

@@ -15,13 +15,14 @@ final class HapeDoor: Sendable {
   static let callHeader = "weir-cluster"
 
   private let paths: SearchPaths
-  private let resources = ServerResources.forSearch(requestBytes: 1 << 30)
+  private let resources: ServerResources
   private let listener: ListeningPort
   private let key: String
   private let announced = Mutex<[(file: HapeRegistration, cluster: SearchCluster)]>([])
 
   init(_ paths: SearchPaths, on host: Host) throws {
     self.paths = paths
+    resources = try .forSearch(requestBytes: 1 << 30)
     listener = try ListeningPort(port: 0, resources)
     key = (0..<4).map { _ in String(host.entropy.nextSeed(for: "cluster key"), radix: 16) }.joined()
   }

@@ -1,4 +1,5 @@
 import NIOCore
+import NIOPosix
 import Synchronization
 import WeirAnalytics
 import WeirRuntime
@@ -15,7 +16,7 @@ package final class QrsPort: SearchPort {
   }
 
   private init(_ service: SearchQueryService, address: String, port: Int, admitsOtherAccounts: Bool) throws {
-    resources = .forSearch(admitsOtherAccounts: admitsOtherAccounts)
+    resources = try .forSearch(admitsOtherAccounts: admitsOtherAccounts)
     do {
       let listener = try ListeningPort(address: address, port: port, resources)
       try listener.serveHTTP { channel, _ in QrsResponder(service, channel) }
@@ -31,7 +32,8 @@ package final class QrsPort: SearchPort {
 
 extension ServerResources {
   /// The resources of one port of a search cluster, with its limits.
-  static func forSearch(requestBytes: Int = 16 << 20, admitsOtherAccounts: Bool = false) -> ServerResources {
+  static func forSearch(requestBytes: Int = 16 << 20, admitsOtherAccounts: Bool = false) throws -> ServerResources {
+    try MultiThreadedEventLoopGroup.requireDescriptors()
     var (limits, browsers) = (ServerLimits(), BrowserPolicy())
     (limits.requestBytes, limits.headerBytes) = (requestBytes, 64 << 10)
     (limits.headerSeconds, limits.progressSeconds) = (30, 30)

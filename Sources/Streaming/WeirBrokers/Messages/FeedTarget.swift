@@ -229,7 +229,7 @@ final class FeedTarget {
 
   /// Whether a later attempt at a failed append may succeed, so that no message is at fault.
   func isPassing(_ error: ScriptError) -> Bool {
-    guard function == nil else { return FailureClass(of: error) == .stop(.storage) || error.isFromFullMemory }
+    guard function == nil else { return error.isOutageOfFunction }
     return FailureClass(of: error, writing: value) == .passing || error.kind == .memory
       || error.cause == .missing(.column)
   }
@@ -252,6 +252,9 @@ private struct IdentityFunction: FunctionObject {
 }
 
 extension ScriptError {
-  /// Whether the process lacks memory even for the largest message, so that the present one is not at fault.
-  var isFromFullMemory: Bool { kind == .memory && (try? BufferPool.checkRoom(bytes: 32 << 20)) == nil }
+  /// Whether the message that a function has failed on is not at fault. After an error of memory that holds only if the
+  /// process lacks memory even for the largest message.
+  var isOutageOfFunction: Bool {
+    kind == .memory ? (try? BufferPool.checkRoom(bytes: 32 << 20)) == nil : FailureClass(of: self) == .stop(.storage)
+  }
 }

@@ -47,6 +47,8 @@ final class MessageWriter: @unchecked Sendable {
   private let sends: PendingSends = PendingSends()
   /// The latch that the `RetryScheduler` opens.
   private let nextAttempt: Mutex<Latch?> = Mutex(nil)
+  /// A function or an engine may have taken a part of the rows when it meets a shortage, so it waits there.
+  private let shortageWait: ShortageWait
   private var broker: (any MessageBroker)?
   private var batch: MessageBatch = MessageBatch()
   /// The number of the batch's first message; nil where offsets number the messages.
@@ -73,6 +75,9 @@ final class MessageWriter: @unchecked Sendable {
     self.log = log
     self.options = options
     self.session = session
+    let showWait: @Sendable (Shortage?) -> Void = { shortage in log.update { $0.obstacle = shortage?.rawValue } }
+    shortageWait = RetryScheduler.of(session.site).makeShortageWait(
+      for: ControlCharacters.escaped(log.subject), session.cancellation, didChange: showWait)
     search = BadMessageSearch(halves: target.isAtomic)
     parser?.sample = store.sample
   }
@@ -282,7 +287,10 @@ final class MessageWriter: @unchecked Sendable {
       do {
         try session.enterFromOutside {
           try inRound(of: numbers, from: source, isRepeated: isRepeated) {
-            if let misfits { try misfits.collecting { try deliver(parsed, only) } } else { try deliver(parsed, only) }
+            func write() throws {
+              try target.isAtomic ? deliver(parsed, only) : shortageWait.covering { try deliver(parsed, only) }
+            }
+            if let misfits { try misfits.collecting(write) } else { try write() }
           }
         }
         search.pass(unit.count)
@@ -453,7 +461,7 @@ final class MessageWriter: @unchecked Sendable {
     nextAttempt.withLock { $0 = due }
     RetryScheduler.of(session.site).noteFailure(
       of: part, ControlCharacters.escaped("the rows of \(part.name) are not written: \(error.text)"),
-      isExpected: isExpected
+      isExpected: isExpected, shortage: .of(error)
     ) { self.nextAttempt.withLock { $0 }?.open() }
     while !due.wait(until: Deadline(milliseconds: Latch.stepMilliseconds)), !stopping.isOpen {}
     return part

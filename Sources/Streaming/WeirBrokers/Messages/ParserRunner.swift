@@ -1,6 +1,5 @@
 import WeirAnalytics
 import WeirHost
-import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -107,7 +106,7 @@ final class ParserRunner {
         if batch.content(index) != .tombstone { try batch.withPayload(index) { try parser.add($0, to: &records) } }
       } catch {
         let error: ScriptError = ScriptError(error, at: .none)
-        if error.kind == .interrupted || error.isFromFullMemory { throw error }
+        if error.kind == .interrupted || error.kind == .memory && error.isOutageOfFunction { throw error }
         parsed.bad.append((index, error.text))
         // The next record would copy the columns, which have been cut.
         earlierCount += records.rowCount
@@ -166,7 +165,7 @@ final class ParserRunner {
 
   /// Whether the parser works on another message, so that the one on which it has failed is at fault.
   private func isSound(after error: ScriptError, _ newest: () -> MessageBatch) throws -> Bool {
-    guard !error.isFromFullMemory, FailureClass(of: error) != .stop(.storage) else { return false }
+    guard !error.isOutageOfFunction else { return false }
     guard sample.count > 0 || error.cause == .violated(.columnCount) else { return true }
     if sample.count > 0, case .success = try call([0], of: sample) { return true }
     // A parser that checks the order or the age of its messages refuses the sample too.

@@ -161,7 +161,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
       logs[id].take()?.close()
       logs[id] = try ServerLog(folder, firstMembership(of: id), isKept: true, on: loop.host)
     }
-    if let log = logs[id] { servers[id].disk.load(try log.reopen()) }
+    if let log = logs[id] { servers[id].disk.load(try Unfailing.ignoringMemoryLimit(log.reopen)) }
   }
 
   /// Reads the log of a server that is down, and sets or clears its `damage`.
@@ -169,13 +169,16 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     do {
       try readLog(of: id)
       damage[id] = nil
-    } catch { damage[id] = KernelError(converting: error) }
+    } catch {
+      // After a shortage, the start of the server reads the log again.
+      if !error.isShortage { damage[id] = KernelError(converting: error) }
+    }
   }
 
   /// Stops a node that cannot open its files, and keeps it down, unless only space or a resource is lacking.
   func reportDamage(_ error: any Error, on id: NodeID) {
     let cause: ErrorCause? = .of(error)
-    let isPassing: Bool = cause == .diskFull || cause == .systemLimit && nodes[id].diskError != nil
+    let isPassing: Bool = cause == .diskFull || error.isShortage || cause == .systemLimit && nodes[id].diskError != nil
     guard !isPassing else { return reportDiskError(error, on: id) }
     damage[id] = KernelError(converting: error)
     loop.note("group \(self.id): \(nodes[id].alias) cannot read its files: \(error)")
@@ -451,13 +454,14 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     // A copy, because the state reads those of the other nodes while it gets their earlier rows.
     var state = states[id]
     defer { states[id] = state }
-    do { try state.install(snapshot) } catch {
+    do { try Unfailing.ignoringMemoryLimit { try state.install(snapshot) } } catch {
       fail("\(nodes[id].alias) cannot read snapshot \(snapshot.lastIndex): \(error)")
     }
   }
 
   func apply(_ entry: LogEntry, at index: LogIndex, on id: NodeID) {
-    let outcome = states[id].apply(entry, at: index)
+    // The entry is committed. A replica that refused it for its memory would differ from the others.
+    let outcome = Unfailing.ignoringMemoryLimit { states[id].apply(entry, at: index) }
     bytesSinceSnapshot[id] += entry.byteCount
     guard index <= digestBase || agrees(entry, outcome, at: index - digestBase) else {
       return fail("the tables of \(nodes[id].alias) behind entry \(index) differ from those of another node")
@@ -525,6 +529,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     var group = self
     bytesSinceSnapshot[id] = 0
     do { group.step(id, .compact(through: appliedIndex(of: id), state: try states[id].encoded())) } catch {
+      // The log keeps the entries until a later snapshot.
+      if Shortage.of(error) == .memory { return }
       if (error as? KernelError)?.kind == .io { return reportTableError(error, on: id) }
       fail("\(nodes[id].alias) cannot write a snapshot: \(error)")
     }

@@ -1,4 +1,5 @@
 import Synchronization
+import WeirHost
 import WeirStreams
 
 // The rows that a run has lost since its start, and the writes that it waits for.
@@ -29,6 +30,7 @@ extension GraphRun {
     for part in parts where part.health.lateRowCount > 0 {
       findings.append("lost rows: \(part.health.lateRowCount) dropped in \(part.name)")
     }
+    let lossCount: Int = findings.count
     for part in parts where part.health.isBlocked { findings.append("blocked writes: rows wait in \(part.name)") }
     for part in hub?.retries.waitingParts ?? [] where part.kind == .table && tables.contains(part.name) {
       let finding: String = "blocked writes: rows wait in \(part.name)"
@@ -46,6 +48,10 @@ extension GraphRun {
       findings.append("blocked writes: results are missing until the graph starts again")
     } else if !failedCheckpoints.isEmpty {
       findings.append("blocked writes: the last checkpoint has failed")
+    }
+    let isWaiting: Bool = parts.contains(where: \.health.hasWork) || findings.count > lossCount
+    if isWaiting, let shortage = hub?.retries.shortage {
+      findings.insert("blocked writes: \(shortage.rawValue)", at: lossCount)
     }
     return findings.isEmpty ? "ok" : findings.joined(separator: "; ")
   }

@@ -11,7 +11,7 @@ final class GraphVariables: Sendable {
 
   private let values: Mutex<[String: EmbeddedValue]> = Mutex([:])
   /// See `VariableUndo`.
-  let callLock: TableLock = TableLock()
+  let callLock: TableLock = TableLock(guardsData: false)
 
   var isEmpty: Bool { values.withLock { $0.isEmpty } }
 

@@ -90,7 +90,9 @@ final class GraphBoard: SiteService, @unchecked Sendable {
       guard damage.withLock({ $0 == nil }) else { return }
       var errors: [String: String] = [:]
       for name in try folder.names(.graph) {
-        do { put(GraphEntry(record: try GraphRecord.read(folder.path(name, .graph), on: folder.disk))) } catch {
+        do { put(GraphEntry(record: try GraphRecord.read(folder.path(name, .graph), on: folder.disk))) } catch
+          where !error.isShortage
+        {
           errors[name] = ScriptError(error, at: .none).text
         }
       }

@@ -242,7 +242,7 @@ final class GraphTables: SiteService, Sendable {
         throw KernelError.noPrivilege("The record of the owner of \(name) is lost, so only administrators drop it")
       }
     } catch {
-      guard session.isAdministrator, ScriptError(error, at: .none).kind == .io else { throw error }
+      guard session.isAdministrator, ScriptError(error, at: .none).kind == .io, !error.isShortage else { throw error }
       return true
     }
     for access in [TableAccess.read, .drop] { try session.shared.require(access, to: name) }

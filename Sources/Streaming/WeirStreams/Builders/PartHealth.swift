@@ -15,6 +15,8 @@ package struct PartHealth {
   package var isSlow: Bool = false
   /// Whether its rows wait for a thread that such a call of another part occupies.
   package var isBehindSlowCall: Bool = false
+  /// Whether it has rows that it has not passed on, or a timer that is due.
+  package var hasWork: Bool = false
 
   package static let slowSeconds: Int64 = 10
 
@@ -29,6 +31,7 @@ package struct PartHealth {
     if node.allSends.contains(where: { $0.outage != nil }) { isBlocked = true }
     needsRestart = node.loss != nil
     let lanes: [DispatchLane] = node.lane.map { [$0] } ?? node.engine?.lanes ?? []
+    hasWork = isBlocked || lanes.contains { !$0.isIdle }
     isSlow = lanes.contains { Self.isSlow(since: $0.busySince, at: node.hub.now) }
   }
 }
@@ -42,6 +45,7 @@ extension StreamHub {
     let time: Int64 = engine.clock.monotonicNanoseconds()
     let callStart: Int64? = (engine.core as? FunctionCore)?.busySince.load(ordering: .relaxed)
     if PartHealth.isSlow(since: callStart, at: time) { health.isSlow = true }
+    if callStart ?? .max <= time || engine.wakeTime ?? .max <= time { health.hasWork = true }
     // One thread wakes all engines.
     health.isBehindSlowCall = PartHealth.isSlow(since: engine.wakeTime, at: time)
     return health
@@ -54,6 +58,7 @@ extension StreamHub {
       if subscription.sourceFailure != nil { health.needsRestart = true }
       if subscription.counts.hasLostHistory { health.hasLostRows = true }
       health.isSlow = PartHealth.isSlow(since: subscription.server?.busySince, at: now)
+      if subscription.unhandledRowCount() > 0 || subscription.hasHistory { health.hasWork = true }
       let servers: [StreamWorker] = schedule.isPooled(subscription) ? workers : [subscription.worker]
       health.isBehindSlowCall =
         !subscription.isBusy && (subscription.queueDepth() > 0 || subscription.hasHistory)

@@ -14,8 +14,8 @@ import WeirTables
 ///
 /// The offset of a batch is stored when its rows are durable. Rows that the table refuses for a passing reason wait in
 /// `PipelineOutputs`, and keep their offsets back. They are tried again with further rows, a flush or a checkpoint, and
-/// by the `RetryScheduler`. While too many wait for another writer of the table, it takes no more, which holds the
-/// sources back.
+/// by the `RetryScheduler`. While too many wait for another writer of the table or for the end of a shortage, it
+/// takes no more, which holds the sources back.
 package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @unchecked Sendable {
   // Unchecked: the hub's monitor guards `crowded`, only rounds use `marks`, and only its thread the rest.
   package let name: String
@@ -198,7 +198,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     if isRefused { attempt(writeWaitingRows) }
     let deadline: Int64 = hub.now + Self.holdNanosecondsMax
     for block in blocks where !block.columns.isEmpty {
-      while obstacle?.cause == .writeConflict, awaitsRoom(until: deadline) {
+      while obstacle?.cause == .writeConflict || obstacle?.isShortage == true, awaitsRoom(until: deadline) {
         obstacle = nil
         attempt(writeWaitingRows)
       }
@@ -259,7 +259,8 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     }
     lastError.withLock { $0 = failure?.text ?? "" }
     if let failure, obstacle != nil {
-      hub.retries.noteFailure(of: part, failure.text, isExpected: failure.cause == .writeConflict) { [hub, lane] in
+      let isExpected: Bool = failure.cause == .writeConflict
+      hub.retries.noteFailure(of: part, failure.text, isExpected: isExpected, shortage: .of(failure)) { [hub, lane] in
         hub.monitor.withLock {
           if lane.isIdle, !lane.isClosed { lane.addRetry() }
           hub.monitor.wakeAll()

@@ -168,7 +168,8 @@ final class CheckpointRun: @unchecked Sendable {
   func end(_ failure: ScriptError?) {
     let first: PipelineNode = engines[0].pipelineNode
     let part: RetryScheduler.Part = RetryScheduler.Part(.checkpoint, engines[0].name, of: first)
-    let isRetried: Bool = failure.map { $0.kind == .io && FailureClass(of: $0) == .stop(.storage) } ?? false
+    let isRetried: Bool =
+      failure.map { $0.isShortage || $0.kind == .io && FailureClass(of: $0) == .stop(.storage) } ?? false
     var notice: String?
     var hasRecovered: Bool = false
     let next: [CheckpointRun] = hub.monitor.withLock {
@@ -202,7 +203,7 @@ final class CheckpointRun: @unchecked Sendable {
       return []
     }
     if let notice, isRetried {
-      hub.noteRefusedCheckpoint(part, of: first, notice)
+      hub.noteRefusedCheckpoint(part, of: first, notice, failure.flatMap(Shortage.of))
     } else if let notice {
       hub.notify("weir: " + notice)
     }

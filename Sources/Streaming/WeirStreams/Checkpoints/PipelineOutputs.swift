@@ -185,10 +185,15 @@ final class PipelineOutputs: @unchecked Sendable {
       mark.writer ^= WriteMark.key(gate.name)
       return WriteRound(writing: mark, of: batch.write)
     }
-    let table: EmbeddedValue = try letters.tableForEntries()
-    if let write, try ResultMarks(0).isStored(write, in: table) { return }
-    refused.append(Batch(target: table, columns: entries, author: batch.author, write: write))
-    refusedRowCount += entries[0].count
+    do {
+      let table: EmbeddedValue = try letters.tableForEntries()
+      if let write, try ResultMarks(0).isStored(write, in: table) { return }
+      refused.append(Batch(target: table, columns: entries, author: batch.author, write: write))
+      refusedRowCount += entries[0].count
+    } catch {
+      letters.noteMissingEntries(error)
+      throw error
+    }
   }
 
   /// - Returns: the rows that the table has left out.

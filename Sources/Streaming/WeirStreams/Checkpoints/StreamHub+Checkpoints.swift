@@ -33,7 +33,7 @@ extension StreamHub {
     do {
       // The run counts and reports its own failure.
       _ = try host.threads.start(name: "weir checkpoint", stackBytes: sessionStackBytes) { try? run.perform() }
-    } catch { run.end(ScriptError(.io, "no thread can be started: \(error)", at: .none)) }
+    } catch { run.end(ScriptError(.io, "no thread can be started: \(error)", at: .none, cause: error.cause)) }
   }
 
   /// Whether the task runs a handler or an engine, for which a checkpoint may be waiting.

@@ -161,15 +161,21 @@ package final class DeadLetters: @unchecked Sendable {
       own.tally?.count(texts, of: step, kind, from: origin)
     }
     let now: Int64 = clock.localNanoseconds() / 1_000_000
-    var columns: [Vector] = [try Vector.repeating(.integer(now, .timestamp), count: texts.count)]
-    for value in [graph, step, kind.rawValue, reason] {
-      columns.append(try Vector.repeating(.string(value), count: texts.count))
+    do {
+      var columns: [Vector] = [try Vector.repeating(.integer(now, .timestamp), count: texts.count)]
+      for value in [graph, step, kind.rawValue, reason] {
+        columns.append(try Vector.repeating(.string(value), count: texts.count))
+      }
+      return columns + [try StringVector(texts)]
+    } catch {
+      noteMissingEntries(error)
+      throw error
     }
-    return columns + [try StringVector(texts)]
   }
 
   /// In a pipeline, entries that the disk refuses wait like results, and hold the next checkpoint back.
   package func write(_ entries: [Vector]) throws {
+    PipelineNode.current.value?.owner?.rounds.hasEntries.store(true, ordering: .relaxed)
     guard entries.first?.count ?? 0 > 0, !isMuted.load(ordering: .relaxed) else { return }
     do {
       let table: EmbeddedValue = try tableForEntries()
@@ -180,13 +186,17 @@ package final class DeadLetters: @unchecked Sendable {
         }
       }
     } catch {
-      state.withLock { $0.tally?.lacksEntries = true }
-      // Only a restart can bring the rows back.
-      if FailureClass(of: error) == .stop(.storage), let node = PipelineNode.current.value {
-        node.hub.noteLoss(error, at: node)
-      }
+      noteMissingEntries(error)
       throw error
     }
+  }
+
+  /// Notes that rows have got no entries. Only a restart can bring them back.
+  func noteMissingEntries(_ error: any Error) {
+    state.withLock { $0.tally?.lacksEntries = true }
+    guard FailureClass(of: error) == .stop(.storage), let node = PipelineNode.current.value else { return }
+    node.owner?.rounds.hasEntries.store(false, ordering: .relaxed)
+    node.hub.noteLoss(error, at: node)
   }
 
   /// Syncs the table, for an offset or a ledger that is stored without a checkpoint.

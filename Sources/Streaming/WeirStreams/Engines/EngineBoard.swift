@@ -21,8 +21,8 @@ package final class EngineBoard: SiteService, Sendable {
   /// The engines that `close` checks, with their `idleWarnings`.
   private let reviewed = Mutex<[(engine: StreamEngine, idle: [EngineWarning?], hasSource: Bool)]>([])
 
-  private init(_ session: SessionContext) {
-    clock = EngineClock(session.host, notify: session.site.settings.notify)
+  private init(_ session: SessionContext, _ retries: RetryScheduler) {
+    clock = EngineClock(session.host, retries, notify: session.site.settings.notify)
     outer = nil
     waking = { try $0.wake() }
     requireName = { [weak site = session.site] in try PartNames.require(.engine($0), at: site) }
@@ -38,7 +38,9 @@ package final class EngineBoard: SiteService, Sendable {
   }
 
   package static func of(_ session: SessionContext) -> EngineBoard {
-    session.scope?.board ?? session.site.services.service { EngineBoard(session) }
+    if let board: EngineBoard = session.scope?.board ?? session.site.services.existing() { return board }
+    let retries: RetryScheduler = RetryScheduler.of(session.site)
+    return session.site.services.service { EngineBoard(session, retries) }
   }
 
   /// - Throws: `.name` when another engine has the name, `.io` when the engine needs a thread and there is none.

@@ -18,6 +18,7 @@ final class EngineClock: @unchecked Sendable {
   private var task: (any RunningThread)?
   /// Stops the scripts that a wake runs.
   private let cancellation = Cancellation()
+  private let shortageWait: ShortageWait
   private var isEnding = false
   /// The alarm whose engine is being woken.
   private var ringing: Alarm?
@@ -49,7 +50,8 @@ final class EngineClock: @unchecked Sendable {
     func didMove(to index: Int) { self.index = index }
   }
 
-  init(_ host: Host, notify: @escaping @Sendable (String) -> Void) {
+  init(_ host: Host, _ retries: RetryScheduler, notify: @escaping @Sendable (String) -> Void) {
+    shortageWait = retries.makeShortageWait(for: "the timer of an engine", cancellation)
     self.host = host
     self.notify = notify
   }
@@ -120,7 +122,7 @@ final class EngineClock: @unchecked Sendable {
     do {
       task = try host.threads.start(name: "weir engines", stackBytes: sessionStackBytes) { [self] in
         EngineLock.cancellationOfClock.withValue(cancellation) {
-          while let alarm = nextDue() { cancellation.watching { wake(alarm) } }
+          while let alarm = nextDue() { cancellation.watching { shortageWait.covering { wake(alarm) } } }
         }
       }
     } catch { throw KernelError(.io, "a thread for engines cannot be started: \(error)") }

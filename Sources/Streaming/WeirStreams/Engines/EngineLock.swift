@@ -10,7 +10,7 @@ package final class EngineLock: @unchecked Sendable {
   /// Set on the task of the `EngineClock`, which has no session.
   static let cancellationOfClock = TaskLocal<Cancellation>()
 
-  private let lock = TableLock()
+  private let lock = TableLock(guardsData: false)
   private let waits = PostponedWaits()
 
   package init() {}

@@ -96,7 +96,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let clock: any Clock
   private let threads: any Threads
   /// Knows its task, so that an engine that feeds itself gets an error and does not wait for ever.
-  let lock = TableLock()
+  let lock = TableLock(guardsData: false)
   var rowCounts: [Int]
   /// For each input.
   private var singleRows: [SingleRow?]

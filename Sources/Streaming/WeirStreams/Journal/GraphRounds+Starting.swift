@@ -160,13 +160,16 @@ extension GraphRounds {
     _ recorded: RecordedRound, of journal: PipelineJournal, as anchor: PipelineNode, _ body: () throws -> Void
   ) throws {
     let misfits: Misfits = Misfits()
+    hasEntries.store(false, ordering: .relaxed)
     do {
       try PipelineNode.current.withValue(anchor) {
-        try misfits.collecting { try run({ journal.begin(repeating: recorded, runsScript: true) }, body) }
+        try anchor.hub.outlastingShortBreaks {
+          try misfits.collecting { try run({ journal.begin(repeating: recorded, runsScript: true) }, body) }
+        }
       }
     } catch {
       // The steps have kept any other error, and its rows have entries.
-      if isBroken.load(ordering: .relaxed) { throw error }
+      if isBroken.load(ordering: .relaxed) || error.isShortage && !hasEntries.load(ordering: .relaxed) { throw error }
     }
     _ = anchor.outputs.takeFailure()
     guard let reason = divergence.withLock({ $0 }) else { return }

@@ -44,6 +44,8 @@ package final class GraphRounds: @unchecked Sendable {
   /// See `PipelineOwner.isFenced`.
   let isFenced: Atomic<Bool> = Atomic(false)
   let isRunning: Atomic<Bool> = Atomic(false)
+  /// Whether the running step has written dead letters.
+  let hasEntries: Atomic<Bool> = Atomic(false)
   /// Whether the outputs drop former results. A checkpoint would forget how many they have dropped.
   package let dropsFormerResults: Atomic<Bool> = Atomic(false)
   /// Whether the graph only rebuilds states. Its functions then change no stored table.
@@ -105,7 +107,7 @@ package final class GraphRounds: @unchecked Sendable {
     let input: [UInt8] = journal == nil ? [] : try bytes()
     func perform() throws { try run({ journal?.begin(call: key, with: input) }, body) }
     guard let node else { return try perform() }
-    try node.hub.visit(node, waits: waits, perform)
+    try node.hub.visit(node, waits: waits) { try node.hub.outlastingShortBreaks(perform) }
   }
 
   /// Runs a round of the builder of the graph.

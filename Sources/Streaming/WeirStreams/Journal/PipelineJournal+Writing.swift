@@ -34,7 +34,8 @@ extension PipelineJournal {
       return exchange(&own.failure, with: failure) != nil
     }
     if let failure, !isFenced {
-      writer.retries.noteFailure(of: part, "the journal of \(name) is not written: \(failure.text)") { [self] in
+      let report: String = "the journal of \(name) is not written: \(failure.text)"
+      writer.retries.noteFailure(of: part, report, shortage: .of(failure)) { [self] in
         _ = writer.wake(self, isHurried: true)
       }
     } else if hasFailedBefore {

@@ -284,12 +284,14 @@ package final class PipelineJournal: RoundJournal, @unchecked Sendable {
     guard syncedEntry.load(ordering: .acquiring) < entry || isFenced else { return }
     if PipelineNode.current.value?.lane == nil { hasWaited.store(true, ordering: .relaxed) }
     wantedEntry.max(entry, ordering: .sequentiallyConsistent)
-    let known: Int = state.withLock { $0.failureCount }
-    try writer.wait(for: self) {
-      if isFenced { throw GroupDisk.fenceError }
-      if syncedEntry.load(ordering: .acquiring) >= entry { return true }
-      if let failure = state.withLock({ $0.failureCount > known ? $0.failure : nil }) { throw failure }
-      return false
+    try ShortageWait.repeating {
+      let known: Int = state.withLock { $0.failureCount }
+      try writer.wait(for: self) {
+        if isFenced { throw GroupDisk.fenceError }
+        if syncedEntry.load(ordering: .acquiring) >= entry { return true }
+        if let failure = state.withLock({ $0.failureCount > known ? $0.failure : nil }) { throw failure }
+        return false
+      }
     }
   }
 

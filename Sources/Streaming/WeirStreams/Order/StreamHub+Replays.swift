@@ -169,7 +169,8 @@ extension StreamHub {
       // As a part of the pipeline, the task does not wait for a checkpoint that may be waiting for it.
       do {
         try PipelineNode.current.withValue(replay.node) {
-          try replay.origin.acting { if let join = replay.join, join.usesClock { try join.wakeIfDue() } }
+          guard let join = replay.join, join.usesClock else { return }
+          try outlastingShortBreaks { try replay.origin.acting { try join.wakeIfDue() } }
         }
       } catch { failure = ScriptError(error, at: .none) }
       pending += monitor.withLock {

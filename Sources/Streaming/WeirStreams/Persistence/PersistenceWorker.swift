@@ -24,18 +24,24 @@ final class WriteQueue: Sendable {
   /// Adds rows, which are written later.
   /// - Parameter offset: the rows before it have been written when this returns.
   /// - Throws: `.io` while the disk refuses the rows that came before, `.interrupted`. Then these are not added.
-  func add(_ rows: QueuedBlock, keeping offset: Int) throws { try worker.add(rows, keeping: offset, to: self) }
+  func add(_ rows: QueuedBlock, keeping offset: Int) throws {
+    try ShortageWait.repeating { try worker.add(rows, keeping: offset, to: self) }
+  }
 
   /// As `add`, for rows that `append` appends to a table in place. The table keeps them until they are written.
-  func add(to table: Table, by append: () throws -> AddedRows?) throws { try worker.add(to: self, table, by: append) }
+  func add(to table: Table, by append: () throws -> AddedRows?) throws {
+    try ShortageWait.repeating { try worker.add(to: self, table, by: append) }
+  }
 
   /// Waits until everything is written.
   /// - Throws: `.io` when the disk refuses it, `.interrupted`.
-  func drain() throws { try worker.drain(self) }
+  func drain() throws { try ShortageWait.repeating { try worker.drain(self) } }
 
   /// Returns when the rows before an offset that wait now are written, however many follow them.
   /// - Throws: `.io` when the disk refuses them, `.interrupted`.
-  func writeRows(before offset: Int = .max) throws { try worker.writeRows(before: offset, of: self) }
+  func writeRows(before offset: Int = .max) throws {
+    try ShortageWait.repeating { try worker.writeRows(before: offset, of: self) }
+  }
 
   /// The offset after the last row that waits; 0 for none.
   var queuedEnd: Int { worker.queuedEnd(of: self) }
@@ -382,7 +388,7 @@ final class PersistenceWorker: @unchecked Sendable {
   private func end(_ queue: WriteQueue, _ blocks: [QueuedBlock], _ failure: KernelError?) {
     if let failure {
       let report = "the rows of \(queue.name) from \(blocks[0].offsets.lowerBound) on are not written: \(failure.text)"
-      retries.noteFailure(of: queue.part, report) { [self] in retry(queue) }
+      retries.noteFailure(of: queue.part, report, shortage: .of(failure)) { [self] in retry(queue) }
     }
     let wasRefused: Bool = monitor.withLock {
       guard let place = place(of: queue) else { return false }

@@ -16,7 +16,7 @@ package final class RetryScheduler: SiteService, Sendable {
   /// A part of a site that writes by itself.
   package struct Part: Hashable, Sendable {
     package enum Kind: String, CaseIterable, Sendable {
-      case table, results, checkpoint, graph, node
+      case table, results, checkpoint, graph, node, step
     }
 
     package let kind: Kind
@@ -37,6 +37,7 @@ package final class RetryScheduler: SiteService, Sendable {
       case .checkpoint: "the checkpoints of the engine \(name) are written again"
       case .graph: "the stream graph \(name) runs again"
       case .node: "the node \(name) runs again"
+      case .step: "\(name) goes on"
       }
     }
   }
@@ -44,6 +45,7 @@ package final class RetryScheduler: SiteService, Sendable {
   private struct Outage {
     let part: Part
     let number: Int
+    let shortage: Shortage?
     let attempt: @Sendable () -> Void
     /// The line for the log; nil once it is written.
     var report: String?
@@ -85,6 +87,9 @@ package final class RetryScheduler: SiteService, Sendable {
   /// The parts that wait for an attempt, or are in one.
   package var waitingParts: [Part] { state.withLock { $0.outages.map(\.part) } }
 
+  /// The resource for which a part waits; nil if none does. It concerns all parts of the process.
+  package var shortage: Shortage? { state.withLock { $0.outages.lazy.compactMap(\.shortage).first } }
+
   // MARK: Called by parts
 
   /// Calls `attempt` after each pause, until `noteSuccess` or `cancel`. It does nothing for a part that waits already.
@@ -93,7 +98,8 @@ package final class RetryScheduler: SiteService, Sendable {
   ///   - isExpected: for a failure that is no fault, such as another writer of a partition. The log gets it only if it
   ///     lasts for five seconds.
   package func noteFailure(
-    of part: Part, _ report: String, isExpected: Bool = false, attempt: @escaping @Sendable () -> Void
+    of part: Part, _ report: String, isExpected: Bool = false, shortage: Shortage? = nil,
+    attempt: @escaping @Sendable () -> Void
   ) {
     let line: String = "weir: \(report); Weir tries again"
     let dueTime: Int64 = host.clock.monotonicNanoseconds() + Self.pauses.lowerBound
@@ -102,7 +108,8 @@ package final class RetryScheduler: SiteService, Sendable {
       state.lastNumber += 1
       state.outages.append(
         Outage(
-          part: part, number: state.lastNumber, attempt: attempt, report: isExpected ? line : nil, dueTime: dueTime))
+          part: part, number: state.lastNumber, shortage: shortage, attempt: attempt, report: isExpected ? line : nil,
+          dueTime: dueTime))
       return true
     }
     guard isNew else { return }

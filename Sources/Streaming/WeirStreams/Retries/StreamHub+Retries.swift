@@ -14,8 +14,8 @@ extension StreamHub {
     let name: String = known ?? target.cell.databaseTable?.name ?? site?.shared.name(of: target.cell) ?? "a table"
     let part: RetryScheduler.Part = RetryScheduler.Part(.results, name, of: node)
     monitor.withLock { waitingNodes.append((node, part)) }
-    retries.noteFailure(of: part, "rows for \(name) are not written: \(reason.text)", isExpected: isExpected) {
-      [self] in
+    let report: String = "rows for \(name) are not written: \(reason.text)"
+    retries.noteFailure(of: part, report, isExpected: isExpected, shortage: .of(reason)) { [self] in
       retryRows(of: node)
     }
   }
@@ -66,8 +66,10 @@ extension StreamHub {
 
   /// Has the scheduler repeat a checkpoint that has met a full disk, or another limit of the system.
   /// - Parameter node: that of the first engine of the pipeline.
-  func noteRefusedCheckpoint(_ part: RetryScheduler.Part, of node: PipelineNode, _ report: String) {
-    retries.noteFailure(of: part, report) { [self] in
+  func noteRefusedCheckpoint(
+    _ part: RetryScheduler.Part, of node: PipelineNode, _ report: String, _ shortage: Shortage?
+  ) {
+    retries.noteFailure(of: part, report, shortage: shortage) { [self] in
       let (isNeeded, run): (Bool, CheckpointRun?) = monitor.withLock {
         let isNeeded: Bool = node.pipeline != nil && !node.status.error.isEmpty
         return (isNeeded, isNeeded ? beginCheckpoint(of: node, for: nil) : nil)

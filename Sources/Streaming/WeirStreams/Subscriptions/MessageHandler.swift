@@ -165,7 +165,10 @@ final class HandlerRunner: @unchecked Sendable {
   private func asSubscriber<Value>(_ body: () throws -> Value) throws -> Value {
     try session.principal.acting {
       try source.require(.read)
-      return try cancellation.watching { try session.withinLimits(body) }
+      return try cancellation.watching {
+        try MemoryWatch.awaitRoomForStep()
+        return try session.withinLimits(body)
+      }
     }
   }
 
@@ -190,7 +193,7 @@ final class HandlerRunner: @unchecked Sendable {
     do {
       try session.enterFromOutside {
         try target.append(rows, of: source, message: message)
-        try session.checkCancellation()
+        try session.checkStopRequest()
       }
     } catch { throw session.reportingFailure(error) }
   }

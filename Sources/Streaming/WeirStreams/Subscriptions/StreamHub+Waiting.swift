@@ -52,7 +52,7 @@ extension StreamHub {
   ///   - topic: nil for all subscriptions.
   ///   - isAnnounced: whether a line names the handlers that take longer than some seconds.
   ///   - givesUp: ends the wait for all subscriptions early. Called under the monitor, at least once a second.
-  /// - Throws: `.value` from within a handler, which would wait for itself.
+  /// - Throws: `.value` from within a handler, which would wait for itself; `.memory` or `.io` in a long shortage.
   func flush(_ topic: String?, isAnnounced: Bool = false, givesUp: (() -> Bool)? = nil) throws {
     guard StreamWorker.current.value == nil, !monitor.withLock({ lanes.contains(where: \.isThisTask) }) else {
       throw KernelError.value("a handler cannot wait for the rows of subscriptions")
@@ -73,8 +73,12 @@ extension StreamHub {
     }
     defer { monitor.withLock { schedule.flusherCount -= 1 } }
     var noticeTime = isAnnounced ? now + StreamHub.noticeNanoseconds : .max
+    var shortage: KernelError?
+    // The script may just have ended a shortage, which the step has yet to notice.
+    let shortageTime: Int64 = givesUp == nil ? now + StreamHub.patienceNanoseconds : .max
     try wait(looksAtClock: isAnnounced || givesUp != nil) {
-      if givesUp?() == true { return true }
+      if now >= shortageTime { shortage = overdueShortage }
+      if shortage != nil || givesUp?() == true { return true }
       func isAtWork(_ subscription: Subscription) -> Bool {
         subscription.isBusy || subscription.hasWork(isFlushing: true)
       }
@@ -87,6 +91,7 @@ extension StreamHub {
       }
       return false
     }
+    if let shortage { throw shortage }
   }
 
   private static let spinNanoseconds: Int64 = 40_000

@@ -263,9 +263,14 @@ extension StreamHub {
 
   /// Rows that the handler appends have the origin of the rows that it gets.
   func carryOut(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
-    PipelineNode.current.withValue(subscription.pipelineNode) {
+    subscription.pipelineNode.owner?.rounds.hasEntries.store(false, ordering: .relaxed)
+    // Only the task of the running step changes the server.
+    let isOnOwnThread: Bool = subscription.server.map { $0.number >= 0 && !$0.isReplaced } ?? false
+    return PipelineNode.current.withValue(subscription.pipelineNode) {
       subscription.stepOrigin.acting {
-        let outcome = WriteRound.acting(in: nil) { subscription.misfits.collecting { run(step, for: subscription) } }
+        let outcome = subscription.shortageWait.covering(isPatient: isOnOwnThread) {
+          WriteRound.acting(in: nil) { subscription.misfits.collecting { run(step, for: subscription) } }
+        }
         guard let (count, refusal) = subscription.misfits.take() else { return outcome }
         return countingMisfits(count, ScriptError(refusal, at: .none), in: outcome, of: subscription)
       }
@@ -341,6 +346,7 @@ extension StreamHub {
     {
       noteIncompleteBatch(error, at: node)
     }
+    holdProgress(after: error, at: node, subscription.progress)
     node.noteFailedRows(error)
     report(error, of: subscription)
     return .failed(rows, error, at: host.clock.localNanoseconds())
@@ -349,6 +355,7 @@ extension StreamHub {
   private func load(_ history: RowHistory, for subscription: Subscription) -> Subscription.Outcome {
     do { return .loaded(try history.nextRows()) } catch {
       let error = ScriptError(error, at: .none)
+      holdProgress(after: error, at: subscription.pipelineNode, subscription.progress)
       report(error, of: subscription)
       return .lost(error, at: host.clock.localNanoseconds())
     }

@@ -371,7 +371,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   func hasSubscription(_ topic: String) -> Bool { monitor.withLock { topics[topic] != nil } }
 
   /// Ends a subscription: rows that wait are dropped. A function that runs has a second to finish, then it is stopped.
-  /// A table or an engine is stopped only when the wait for it is interrupted, or with the functions of its graph.
+  /// A table or an engine is stopped only when the wait for it is interrupted, in a shortage, or with the functions of
+  /// its graph.
   /// - Parameter reason: for a host program that has subscribed.
   /// - Returns: false when there is no such subscription.
   /// - Throws: `.interrupted` while it waits for the handler.
@@ -433,7 +434,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     do {
       try wait(looksAtClock: true) {
         guard let server = subscription.server, server !== StreamWorker.current.value else { return true }
-        if now >= deadline, !subscription.runner.isAwaitedToEnd || subscription.pipelineNode.isStopping { stop() }
+        let isAwaited: Bool = subscription.runner.isAwaitedToEnd && subscription.shortageWait.shortage == nil
+        if now >= deadline, !isAwaited || subscription.pipelineNode.isStopping { stop() }
         return false
       }
     } catch {

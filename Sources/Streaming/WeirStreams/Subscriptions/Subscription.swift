@@ -1,4 +1,5 @@
 import Synchronization
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -71,6 +72,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   let table: Table
   let options: SubscriptionOptions
   let runner: HandlerRunner
+  let shortageWait: ShortageWait
   /// Only the task of the running step uses it.
   let misfits = Misfits()
   let worker: StreamWorker
@@ -161,6 +163,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     (table, options, remote) = (request.table, request.options, request.remote)
     (self.runner, self.worker, self.hub, self.progress) = (runner, worker, hub, progress)
     pipelineNode = PipelineNode(hub, named: PipelineOwner.journalName(request.tableName, request.actionName))
+    shortageWait = hub.makeShortageWait(for: "the handler of \(topic)", runner.cancellation)
     self.hasDurableSource = hasDurableSource
     isReplayed = hasDurableSource && (request.offset == MessageBlock.stored || pipelineNode.owner != nil)
     queueRowsMax = request.options.readerRowsMax ?? hub.limits.queueRowsMax
@@ -556,7 +559,10 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   var isStopped: Bool { !isActive && runner.cancellation.isRequested }
 
   /// The error for the status tables; empty for none.
-  var lastErrorText: String { sourceFailure?.text ?? counts.lastError?.text ?? "" }
+  var lastErrorText: String {
+    sourceFailure?.text ?? shortageWait.shortage.map { "the handler waits: \($0.rawValue)" } ?? counts.lastError?.text
+      ?? ""
+  }
 
   /// For the end of the script; nil when the handler never failed.
   var failureSummary: ScriptError? {

@@ -105,6 +105,9 @@ package final class SeriesSite: @unchecked Sendable {
   let syncing: AlarmThread
   let notifying: AlarmThread
   let dropping: AlarmThread
+  let resuming: AlarmThread
+  /// Ends the work of that alarm.
+  let resumingStop: Cancellation = Cancellation()
   let flushes: FlushActivity
 
   private init(_ session: SessionContext) {
@@ -114,6 +117,7 @@ package final class SeriesSite: @unchecked Sendable {
     syncing = AlarmThread(session.host, name: "weir journal")
     notifying = AlarmThread(session.host, name: "weir notices", stackBytes: sessionStackBytes)
     dropping = AlarmThread(session.host, name: "weir ttl", stackBytes: sessionStackBytes)
+    resuming = AlarmThread(session.host, name: "weir resume", stackBytes: sessionStackBytes)
     flushes = FlushActivity(session.host)
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
     network.didChange = { [unowned self] in try logRows(of: $0) }
@@ -369,6 +373,7 @@ extension SeriesSite: SiteService {
   }
 
   package func close() -> [ScriptError] {
+    resumingStop.request()
     var errors: [ScriptError] = []
     do { try lock.withLock(on: .all) { if endsNormally { try checkpointStreams() } } } catch {
       errors.append(ScriptError(error, at: .none))
@@ -376,6 +381,7 @@ extension SeriesSite: SiteService {
     lock.withLock(on: .all) {
       // The drop of an expired table can start a flush, so the alarm ends first.
       stopDropping()
+      resuming.stop()
       closeOutboxes(waits: true)
     }
     flushes.wait()

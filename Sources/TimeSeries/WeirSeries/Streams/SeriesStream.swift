@@ -37,6 +37,8 @@ final class SeriesStream {
   var isHeld: Bool { awaitsResume || functionWait != nil }
   /// Why the stream has dropped its state; nil while it has one. See `SeriesStream+Suspension`.
   var suspension: String?
+  /// The memory that was free after its last rebuild had run out of memory; nil after any other suspension.
+  var freeBytesAtSuspension: Int?
   /// Whether the journal has still to get the suspension.
   var isSuspensionNew = false
   /// The earliest tick of the input whose output is not written yet; `Int64.max` for none.

@@ -43,6 +43,7 @@ final class DispatchLane: @unchecked Sendable {
   let rowsMax: Int
   /// Stops the metrics of a receiving engine when the site or the graph ends, or a wait for them is interrupted.
   let cancellation: Cancellation = Cancellation()
+  let shortageWait: ShortageWait
   private var blocks: [Block] = []
   private(set) var rowCount = 0
   /// The rows of the last block that `takeBlock` has returned.
@@ -70,6 +71,7 @@ final class DispatchLane: @unchecked Sendable {
 
   init(_ target: EmbeddedValue, as role: Role, isTimed: Bool, rowsMax: Int, in hub: StreamHub) {
     pipelineNode = PipelineNode(hub, named: role.receiver)
+    shortageWait = hub.makeShortageWait(for: role.receiver, cancellation)
     (self.target, self.role, self.isTimed, self.rowsMax) = (target, role, isTimed, rowsMax)
   }
 
@@ -158,7 +160,9 @@ extension StreamHub {
       _ = try host.threads.start(name: "weir dispatch", stackBytes: sessionStackBytes) { [self] in
         monitor.withLock { lane.begin() }
         while let block = nextBlock(of: lane) {
-          write(ending: [block], of: lane, for: block.origin) { try lane.write(block.columns, as: block, host.clock) }
+          write(ending: [block], of: lane, for: block.origin) {
+            try lane.shortageWait.covering { try lane.write(block.columns, as: block, host.clock) }
+          }
         }
       }
     } catch {
@@ -265,6 +269,7 @@ extension StreamHub {
       }
     }
     for block in blocks {
+      if let failure { holdProgress(after: failure, at: lane.pipelineNode, block.receipt?.progress) }
       do { try block.receipt?.release() } catch { failure = failure ?? ScriptError(error, at: .none) }
     }
     var ended: [InputReplay] = []

@@ -130,8 +130,10 @@ extension QueryContext {
     guard let session = spillingSession else { return try inMemory() }
     func parted() throws -> Value? { try caller?.needsWholeColumns == true ? nil : inParts(PartBudget(session)) }
     if PartBudget.isSet(in: session) { return try parted() ?? inMemory() }
-    do { return try inMemory() } catch  where error.isOutOfMemory {
+    do { return try ShortageWait.withFallback(if: { true }, inMemory) } catch  where error.isOutOfMemory {
       if let value = try parted() { return value }
+      // Without a way in parts, a pipeline waits for memory.
+      if error.isShortage, ShortageWait.ofTask != nil { return try inMemory() }
       guard let failure = error as? KernelError, failure.hint == nil else { throw error }
       throw failure.hinting("this query needs all its rows at once; narrow it, or use `partition by` without `slimit`")
     }

@@ -13,9 +13,8 @@ extension SeriesSite {
     var (applied, failed): (Int, SeriesEffect?) = (0, nil)
     do { try apply(readable) { (applied, failed) = ($0, $1) } } catch {
       let cause = ScriptError(error, at: .none)
-      guard cause.kind == .io, let failed, let database = databaseName(of: failed).flatMap(database) else {
-        throw error
-      }
+      guard cause.kind == .io, !cause.isShortage, let failed, let database = databaseName(of: failed).flatMap(database)
+      else { throw error }
       let store = if case .dropTable(let path) = failed { found(path)?.store } else { store(changedBy: failed) }
       if let store, store.failure == nil {
         store.failure = KernelError.corruption(cause.text)

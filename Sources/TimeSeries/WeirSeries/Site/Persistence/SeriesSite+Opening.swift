@@ -55,6 +55,7 @@ extension SeriesSite {
     removeDroppedSegments()
     segments.makeReserve()
     findNextExpiry()
+    setShortageAlarm(for: streams)
     MirrorBoard.expectSources(of: streams, at: self)
     guard let journal, !journal.isWritable || journal.hasEarlierFormat || hasFlushed || hasNewRules else { return }
     do { try complete(try beginFlush(.routine)) } catch {

@@ -122,13 +122,17 @@ extension StatementRun {
 
   func resume(_ control: StreamControl) throws {
     guard let stream = try stream(control.name, ifExists: control.ifExists) else { return }
+    try resume(stream, ignoresUntreated: control.ignoreUntreated)
+  }
+
+  func resume(_ stream: SeriesStream, ignoresUntreated: Bool) throws {
     if let failure = site.damage(under: stream) { throw failure }
     if let wait = stream.functionWait { throw KernelError(.name, wait.reason, cause: .unknownName) }
     if !site.isRepeating { stream.release() }
-    try site.commit([.stream(stream.number, .resume(ignoresUntreated: control.ignoreUntreated))])
+    try site.commit([.stream(stream.number, .resume(ignoresUntreated: ignoresUntreated))])
     try site.endHold(of: stream)
     if stream.suspension != nil, !site.isRepeating {
-      try site.rebuild(stream, ignoresUntreated: control.ignoreUntreated)
+      try site.rebuild(stream, ignoresUntreated: ignoresUntreated)
     }
     try publish(stream)
   }

@@ -7,6 +7,7 @@ extension SeriesSite {
   func recordSuspension(of stream: SeriesStream) {
     guard let reason = stream.suspension else { return }
     tell("the stream `\(stream.name)` is held: \(reason)")
+    setShortageAlarm(for: [stream])
     recordApplied(
       [.stream(stream.number, .suspend(reason, unwrittenFrom: stream.unwrittenFrom))] + stream.openTicksEffects)
   }

@@ -101,7 +101,7 @@ extension RowStore {
     for place in segments.indices where segments[place].times.lowerBound < end && isChosen(segments[place]) {
       do {
         try segments[place].markDead { retained.gaps(of: $0, before: end) }
-      } catch let error as KernelError where error.kind == .io {
+      } catch let error as KernelError where error.isOfUnreadableFile {
         // A damaged segment must not keep new rows from being written. The stream that needs it reports it.
         continue
       }

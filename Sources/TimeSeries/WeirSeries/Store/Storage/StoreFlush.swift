@@ -59,7 +59,9 @@ final class StoreFlush {
       let rows = try RowStore(emptyLike: copy)
       var sources: [SegmentView] = []
       for view in group {
-        do { try rows.addRows(of: view) } catch let error as KernelError where error.kind == .io && skipsDamaged {
+        do { try rows.addRows(of: view) } catch let error as KernelError
+          where error.isOfUnreadableFile && skipsDamaged
+        {
           // A damaged segment must not keep new rows from being written. The query that needs it reports it.
           continue
         }

@@ -189,7 +189,7 @@ final class VirtualReaders {
         inputs += try input(of: table, in: snapshot, for: stream, changed, &counted, now: now).map { [$0] } ?? []
       } catch {
         let kind = ScriptError(error, at: .none).kind
-        if kind == .memory || kind == .interrupted { throw error }
+        if kind == .memory || kind == .interrupted || error.isShortage { throw error }
         stream.fail(error)
         // The journal is replayed when a damaged source is back.
         if kind == .io { continue }

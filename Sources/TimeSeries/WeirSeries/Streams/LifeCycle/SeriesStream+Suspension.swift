@@ -1,3 +1,4 @@
+import WeirHost
 import WeirLog
 import WeirRuntime
 import WeirTables
@@ -19,7 +20,7 @@ struct IncompleteState: Error {
   static func isolating(_ work: () throws -> Void) throws -> (any Error)? {
     do { try work() } catch {
       let kind = ScriptError(error, at: .none).kind
-      if error is IncompleteState || kind == .memory || kind == .interrupted { throw error }
+      if error is IncompleteState || kind == .memory || kind == .interrupted || error.isShortage { throw error }
       return error
     }
     return nil
@@ -28,7 +29,7 @@ struct IncompleteState: Error {
 
 // A stream whose work was stopped, or found no memory, is suspended: it drops its state, and notes only the earliest
 // timestamp of further input. `resume stream` rebuilds the state from the table (`SeriesSite+Resuming`). Users see such
-// a stream as held.
+// a stream as held. After a shortage it also resumes by itself (`SeriesSite+Shortages`).
 extension SeriesStream {
   /// Why the stream waits for `resume stream`; nil if it does not.
   var holdReason: String? {
@@ -36,6 +37,11 @@ extension SeriesStream {
     if let functionWait { return functionWait.reason }
     return suspension.map { "\($0); the stream waits for `resume stream` or `drop stream`" }
   }
+
+  /// Ends the reason of a suspension in a shortage. Journals store it with the reason, so its text must not change.
+  static let shortageMark: String = " (Weir tries again)"
+
+  var awaitsResources: Bool { suspension?.hasSuffix(Self.shortageMark) == true }
 
   /// Takes in a change of the source.
   /// - Parameter now: nanoseconds since 1970.
@@ -72,11 +78,14 @@ extension SeriesStream {
     let cause = ScriptError((error as? IncompleteState)?.cause ?? error, at: .none)
     if suspendIfFunctionIsMissing(cause, now: now) { return }
     let wouldCut: Bool = cause.cause == .refused(Warning.cutString.rawValue)
-    guard error is IncompleteState || wouldCut || [.memory, .interrupted].contains(cause.kind) else {
+    guard error is IncompleteState || wouldCut || cause.isShortage || [.memory, .interrupted].contains(cause.kind)
+    else {
       return fail(error)
     }
     let stopped = "its work went on after the statement had exceeded its time limit or was interrupted"
-    suspend(because: cause.kind == .interrupted ? stopped : cause.text, now: now)
+    let reason: String = cause.isShortage ? cause.text + Self.shortageMark : cause.text
+    suspend(because: cause.kind == .interrupted ? stopped : reason, now: now)
+    freeBytesAtSuspension = isRebuilding && Shortage.of(cause) == .memory ? MemoryPressure.freeBytes : nil
   }
 
   func suspend(because reason: String, now: Int64) {

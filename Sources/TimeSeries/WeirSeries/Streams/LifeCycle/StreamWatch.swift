@@ -89,6 +89,7 @@ final class StreamWatch: Sendable {
     } catch {
       guard Self.state.withLock({ _ in work.exceedsMemory }) else { throw error }
       throw KernelError.memory("out of memory: `maxMemSize` allows \(MemoryLimit.bytes >> 20) MB")
+        .caused(by: .shortage(.memory))
     }
   }
 

@@ -181,7 +181,7 @@ final class OutboxFile {
         missingCount = try decoder.count()
       }
       if missingCount != 0 { throw KernelError(.io, "the file '\(path)' is damaged: its last events are missing") }
-    } catch { contents.damage = error }
+    } catch  where !error.isShortage { contents.damage = error }
     if let refusal { throw refusal }
     return contents
   }
