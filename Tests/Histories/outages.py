@@ -1,4 +1,4 @@
-"""A server on a small disk that can be filled.
+"""A server on a small disk that can be filled, and whose memory and file descriptors can be taken away.
 
 Example:
 
@@ -22,8 +22,8 @@ import shutil
 import subprocess
 import threading
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -32,6 +32,8 @@ from process import ANSWER_SECONDS, BINARY
 from running import SWITCHED_OFF
 
 CLUSTER = "streamingHAMode=raft\nstreamingRaftGroups=11:NODE1:NODE2:NODE3\nraftElectionTick=100\n"
+MEMORY_LIMIT = "maxMemSize=0.25\n"
+SHORTAGES = {"memory": "out of memory", "descriptors": "out of file descriptors"}
 TROUBLE = re.compile(r"^weir_(?:waiting_parts|stopped_nodes|groups_without_leader)\S* [1-9].*", re.MULTILINE)
 
 
@@ -61,6 +63,7 @@ class SmallServer:
         self.log: list[str] = []
         self.is_full, self.child, self._holder = False, None, None
         self._prefix: list[str] = []
+        self._kept_link: http.client.HTTPConnection | None = None
         self._options = ["--config", "weir.cfg", *(["--cluster", "cluster.cfg"] if has_cluster else [])]
         (directory / "weir.cfg").write_text(settings)
         (directory / "cluster.cfg").write_text(CLUSTER)
@@ -140,13 +143,34 @@ class SmallServer:
             most = resource.getrlimit(resource.RLIMIT_FSIZE)[1]
             resource.prlimit(self.child.pid, resource.RLIMIT_FSIZE, (2048 if self.is_full else most, most))
 
+    @contextmanager
+    def lacking(self, resource_name: str) -> Iterator[None]:
+        """Takes one of `SHORTAGES` away. Memory needs `MEMORY_LIMIT`. Requests use one connection meanwhile."""
+        self._kept_link = http.client.HTTPConnection("127.0.0.1", self.port, timeout=ANSWER_SECONDS)
+        limits = resource.prlimit(self.child.pid, resource.RLIMIT_NOFILE)
+        self.run("if (!defined(`hog, SHARED)) syncDict(INT, ANY, `hog)")
+        self.script.append(f"// a shortage of {resource_name}")
+        if resource_name == "memory":
+            for size in (1000000, 10000):
+                assert "out of memory" in self.ask(f"do {{ hog[size(hog)] = rand(1.0, {size}) }} while (true)").error
+        else:
+            resource.prlimit(self.child.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+        try:
+            yield
+            resource.prlimit(self.child.pid, resource.RLIMIT_NOFILE, limits)
+            self.eventually(lambda: self.attempt("hog.clear!()"))
+        finally:
+            self._kept_link.close()
+            self._kept_link = None
+
     def _request(self, method: str, path: str, body: str | None = None) -> str:
-        link = http.client.HTTPConnection("127.0.0.1", self.port, timeout=ANSWER_SECONDS)
+        link = self._kept_link or http.client.HTTPConnection("127.0.0.1", self.port, timeout=ANSWER_SECONDS)
         try:
             link.request(method, path, body, {"Authorization": "Basic " + base64.b64encode(b"root:taosdata").decode()})
             return link.getresponse().read().decode()
         finally:
-            link.close()
+            if link is not self._kept_link:
+                link.close()
 
     def ask(self, text: str) -> Reply:
         answer = json.loads(self._request("POST", "/rest/sql", text))

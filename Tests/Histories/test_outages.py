@@ -1,4 +1,4 @@
-"""After full disks, a failing sink and restarts, every part catches up by itself, and no durable row is lost."""
+"""After full disks, shortages, a failing sink and restarts, every part catches up by itself, and loses no row."""
 
 import http.server
 import json
@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from outages import SmallServer, at_leader, can_mount
+from outages import MEMORY_LIMIT, SHORTAGES, SmallServer, at_leader, can_mount
 from running import seeds, swarm
 
 OPERATIONS = {"feed": 8, "queue": 3, "fill": 4, "free": 1, "checkpoint": 1, "kill": 1, "stop": 1}
-FEATURES = {"sink": 2, "replicate": 3, "drop": 2}
+FEATURES = {"sink": 2, "replicate": 3, "drop": 2, "starve": 4}
 STEP_COUNT = 14
 DAY_COUNT = STEP_COUNT + 1
 OPEN_QUEUE = "enableTableShareAndPersistence(streamTable(1:0, `id`noise, [LONG, LONG]), `queued, asynWrite=true)"
@@ -113,6 +113,17 @@ class OutageHistory:
     def fill(self) -> None:
         self.server.fill(leaving=self.chance.choice([0, 0, 4096, 8192, 32768]))
 
+    def starve(self) -> None:
+        """A shortage begins while the graph is at work. Further rows may be refused, and are then not stored."""
+        self.feed()
+        with self.server.lacking(self.chance.choice(sorted(SHORTAGES))):
+            for count in (self.count(), self.count()):
+                rows = f"table(long({len(self.values)} + til({count})) as id, take(1l, {count}) as v)"
+                error = self.server.ask(f"appendOrcaStreamTable(`ticks, {rows})").error
+                self.server.script.append(f"// {count} more rows: {error}")
+                self.values += [] if error else [1] * count
+            self.checkpoint()
+
     def free(self) -> None:
         self.server.free()
 
@@ -192,7 +203,10 @@ def test_every_part_catches_up(seed: int, tmp_path: Path) -> None:
     chance = random.Random(f"outages {seed}")
     weights = swarm(chance, OPERATIONS | FEATURES, always=["feed", "fill", "sink"])
     has_cluster = "replicate" in weights
-    with Hook() as hook, SmallServer(tmp_path, has_cluster, f"outboundHosts=127.0.0.1:{hook.server_port}") as server:
+    with (
+        Hook() as hook,
+        SmallServer(tmp_path, has_cluster, f"{MEMORY_LIMIT}outboundHosts=127.0.0.1:{hook.server_port}") as server,
+    ):
         try:
             history = OutageHistory(chance, server, hook, has_cluster)
             for operation in chance.choices(list(weights), list(weights.values()), k=STEP_COUNT):

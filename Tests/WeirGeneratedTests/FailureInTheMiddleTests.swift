@@ -7,7 +7,7 @@ import WeirTables
 /// has happened or not, as it says; later statements work; and the next process has the rows of the model.
 @Suite struct FailureInTheMiddleTests {
   enum Fault: CaseIterable, Sendable {
-    case allocation, diskChange, diskRead, stop
+    case allocation, diskChange, diskRead, descriptor, stop
 
     /// Runs `body`, in which the call with this number fails.
     /// - Returns: whether there were so many calls.
@@ -25,8 +25,8 @@ import WeirTables
         defer { disk.inject(DiskFaults()) }
         body()
         return disk.changeCount >= number
-      case .diskRead:
-        reads.fail(call: number)
+      case .diskRead, .descriptor:
+        reads.fail(call: number, forDescriptor: self == .descriptor)
         body()
         return reads.endFault()
       }

@@ -28,6 +28,8 @@ final class StoredLife {
 
   deinit { _ = session.asTask { session.site.services.finish(isWanted: true) } }
 
+  var simulation: Simulation? { session.host.threads as? Simulation }
+
   var notices: [String] { output.notices.withLock { $0 } }
 
   /// Runs a script, and gives the lines that it prints.
@@ -94,6 +96,7 @@ final class UnreadableDisk: Disk {
   private let base: MemoryDisk
   /// The calls up to the one that fails; negative when none is to fail.
   private let remaining = Atomic(-1)
+  private let lacksDescriptor = Atomic(false)
   private let holdsLocks: Bool
   /// Called before each write, sync and rename.
   private let willChange: @Sendable () -> Void
@@ -105,23 +108,30 @@ final class UnreadableDisk: Disk {
     self.holdsLocks = holdsLocks
   }
 
-  /// - Parameter number: calls are counted from 1.
-  func fail(call number: Int) { remaining.store(number, ordering: .relaxed) }
+  /// - Parameters:
+  ///   - number: calls are counted from 1.
+  ///   - forDescriptor: whether only the calls count that need a descriptor, and that one gets none.
+  func fail(call number: Int, forDescriptor: Bool = false) {
+    lacksDescriptor.store(forDescriptor, ordering: .relaxed)
+    remaining.store(number, ordering: .relaxed)
+  }
 
   /// - Returns: whether the call has failed.
   func endFault() -> Bool { remaining.exchange(-1, ordering: .relaxed) <= 0 }
 
-  private func count(_ operation: String, _ path: String) throws(HostError) {
-    if remaining.subtract(1, ordering: .relaxed).newValue == 0 { throw HostError(operation, path: path, code: EIO) }
+  private func count(_ operation: String, _ path: String, opens: Bool = false) throws(HostError) {
+    let code = lacksDescriptor.load(ordering: .relaxed) ? EMFILE : EIO
+    guard opens || code == EIO else { return }
+    if remaining.subtract(1, ordering: .relaxed).newValue == 0 { throw HostError(operation, path: path, code: code) }
   }
 
   func open(_ path: String, _ mode: OpenMode) throws(HostError) -> any OpenFile {
-    try count("open", path)
+    try count("open", path, opens: true)
     return File(try base.open(path, mode), self)
   }
 
   func map(_ path: String) throws(HostError) -> MappedFile {
-    try count("read", path)
+    try count("read", path, opens: true)
     return try base.map(path)
   }
 
@@ -131,12 +141,12 @@ final class UnreadableDisk: Disk {
   }
 
   func list(_ directory: String) throws(HostError) -> [String] {
-    try count("list", directory)
+    try count("list", directory, opens: true)
     return try base.list(directory)
   }
 
   func lock(_ path: String) throws(HostError) -> LockAttempt {
-    try count("lock", path)
+    try count("lock", path, opens: true)
     let attempt = try base.lock(path)
     return holdsLocks ? attempt : .taken(NoLock())
   }
