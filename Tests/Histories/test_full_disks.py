@@ -61,6 +61,27 @@ def test_rows_that_the_disk_refuses_are_not_acknowledged(server: SmallServer) ->
     assert server.stop() == 0, server.story()
 
 
+@pytest.mark.parametrize("submit", ["submitJob(`put, '', put)", "submitJobEx(`put, '', 8, 1, put)"])
+def test_a_job_fails_if_the_disk_refuses_its_rows(server: SmallServer, submit: str) -> None:
+    server.run(OPEN_TICKS.replace(", asynWrite=true", ""))
+    job = f"def put() {{ return tableInsert(ticks, {ROWS}) }}\ngetJobReturn({submit}, true)"
+    server.fill()
+    assert not server.attempt(job)
+    assert "the outcome is unknown" in server.story()
+    server.free()
+    server.run(job)
+    server.stop(kill=True)
+    server.start()
+    assert server.column(f"{OPEN_TICKS}; size(ticks)") == [4000]
+
+
+def test_an_error_tells_of_earlier_rows_that_the_disk_refuses(server: SmallServer) -> None:
+    server.run(OPEN_TICKS.replace(", asynWrite=true", ""))
+    server.fill()
+    error = server.ask(f"ticks.append!({ROWS}); throw 'stop'").error
+    assert "stop; an earlier write has failed, too: cannot write" in error and "the outcome is unknown" in error
+
+
 def test_a_stop_fails_only_if_it_loses_rows(server: SmallServer) -> None:
     server.run(f"{OPEN_TICKS}; ticks.append!({ROWS})")
     server.eventually(lambda: server.column("getPersistenceMeta(ticks).sizeOnDisk"), [2000])

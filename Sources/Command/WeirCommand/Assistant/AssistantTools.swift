@@ -132,7 +132,11 @@ final class AssistantTools: @unchecked Sendable {
       }
       seconds = min(seconds, given)
     }
-    let failure = failure(within: seconds) { try session.run(script, name: "script") }
+    let failure = failure(within: seconds) {
+      try session.rowOrigin.writes.acknowledging(syncs: true, on: session.host) {
+        try session.run(script, name: "script")
+      }
+    }
     let parts = [output.take(), takeNotices(), failure ?? ""].filter { !$0.isEmpty }
     return Answer(text: parts.isEmpty ? "(no output)" : parts.joined(separator: "\n"), isError: failure != nil)
   }

@@ -12,6 +12,8 @@ package enum ErrorCause: Sendable, Equatable {
   case diskFull
   /// The device has failed, as at a bad sector.
   case deviceFailure
+  /// A write has failed, but all or some of it may be stored.
+  case uncertainOutcome
   /// Another writer has the partition.
   case writeConflict
   /// No leader of a Raft group has confirmed the request. A write may still take effect.

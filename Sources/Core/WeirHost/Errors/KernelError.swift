@@ -78,7 +78,9 @@ extension KernelError: CustomStringConvertible {
   /// The error of a failed write that could not be undone either. It is not marked as a full disk, so that nothing
   /// repeats the write.
   package static func unknownOutcome(of error: any Error) -> KernelError {
-    KernelError(.io, "\(error); the outcome is unknown: the change may be stored, so check before you repeat it")
+    if let known = error as? KernelError, known.cause == .uncertainOutcome { return known }
+    let text: String = "\(error); the outcome is unknown: the change may be stored, so check before you repeat it"
+    return KernelError(.io, text, cause: .uncertainOutcome)
   }
 }
 

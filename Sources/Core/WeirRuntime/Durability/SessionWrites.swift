@@ -2,8 +2,8 @@ import WeirHost
 
 /// The logs to which the statements of a session or job have written. An acknowledgement waits for them.
 ///
-/// A call of a library waits for the writes. A commit and an answer to a network client also wait for the syncs. The
-/// rows that handlers write are results, and belong to no session here.
+/// A call of a library waits for the writes. A commit, the end of a job and an answer to a client also wait for the
+/// syncs. The rows that handlers write are results, and belong to no session here.
 package final class SessionWrites: Sendable {
   private let unwritten: FlushSet = FlushSet()
   private let unsynced: FlushSet = FlushSet()
@@ -24,13 +24,22 @@ package final class SessionWrites: Sendable {
     syncs: Bool, on host: Host, _ body: () throws -> Value
   ) throws -> Value {
     let value: Value
-    do { value = try body() } catch {
-      // The error of `body` is the one to report, and it promises nothing.
-      try? flush(syncs: syncs, on: host)
-      throw error
-    }
+    do { value = try body() } catch { throw flushing(after: error, syncs: syncs, on: host) }
     try flush(syncs: syncs, on: host)
     return value
+  }
+
+  /// - Returns: the error of a script, which also says so if the disk refuses the writes before it.
+  private func flushing(after failure: any Error, syncs: Bool, on host: Host) -> any Error {
+    do { try flush(syncs: syncs, on: host) } catch {
+      guard failure is ScriptError || failure is KernelError, ErrorCause.of(failure) != .uncertainOutcome else {
+        return failure
+      }
+      var both: ScriptError = ScriptError(failure, at: .none)
+      both.text += "; an earlier write has failed, too: \(error)"
+      return both
+    }
+    return failure
   }
 
   /// Returns when the rows are in their files, and with `syncs` on the disk. A request to stop does not end the wait.

@@ -120,10 +120,15 @@ package final class Job: @unchecked Sendable {
     let state: State
     do {
       try session.checkCancellation()
-      state = .done(try Parcel(try session.withinLimits { try request.call.run(in: session) }))
+      state = .done(try acknowledging { try Parcel(try session.withinLimits { try request.call.run(in: session) }) })
     } catch { state = .failed(ScriptError(error, at: .none)) }
     if let whenOver = request.whenOver { report(state, to: whenOver, in: session, on: board) }
     return state
+  }
+
+  /// A success means that the writes of `body` are on the disk, as in the answer to a client.
+  private func acknowledging<Value>(_ body: () throws -> Value) throws -> Value {
+    try rowOrigin.writes.acknowledging(syncs: true, on: host, body)
   }
 
   /// Calls the callback of a finished job. Its errors are added to the job's messages.
@@ -135,9 +140,8 @@ package final class Job: @unchecked Sendable {
       case .failed(let error): (isDone, result) = (false, try Parcel(.string(error.text)))
       case .waiting, .running: return
       }
-      _ = try callback.called(
-        with: [try Parcel(.string(id)), try Parcel(.string(description)), try Parcel(.bool(isDone)), result],
-        in: session)
+      let arguments = [try Parcel(.string(id)), try Parcel(.string(description)), try Parcel(.bool(isDone)), result]
+      try acknowledging { _ = try callback.called(with: arguments, in: session) }
     } catch {
       let failure = ScriptError(error, at: .none)
       board.add("onComplete: \(failure.text)", to: self)
