@@ -65,7 +65,11 @@ extension DatabaseBackup {
     let lists = try parts.map { (name: $0.list.name, bytes: try $0.list.framed()) }
     if parts.count > 1 { try mark(parts.filter { !$0.isFirst }.map(\.list.name)) }
     try state.write(to: statePath, on: disk)
-    for list in lists { try disk.commit(list.bytes, to: listPath(list.name)) }
+    for (index, list) in lists.enumerated() {
+      do { try disk.commit(list.bytes, to: listPath(list.name)) } catch  where index > 0 {
+        throw KernelError.unknownOutcome(of: error)
+      }
+    }
     do { try removeUnlistedFiles(parts.map(\.list), dropped) } catch { throw KernelError.unknownOutcome(of: error) }
     return count
   }

@@ -130,21 +130,33 @@ final class DropTableAction: Action {
   }
 
   override func run(_ frame: Frame) throws -> Completion {
-    let session = frame.session
+    var dropped: [String] = []
     for name in names {
-      if let slot = scope.slot(of: name), frame.locals[slot].isAnyTable {
-        frame.locals[slot] = .missing
-      } else if session.globals.value(name)?.isAnyTable == true {
-        do { try TableTransaction.requireNoStrictOne(toChange: "the set of tables") } catch { throw placed(error) }
-        session.globals.remove(name)
-      } else if try session.dropStoredTable(name) {
-        continue
-      } else if session.shared.isTable(name) {
-        do { try session.removeShared(name) } catch { throw placed(error) }
-      } else if !ifExists {
-        throw ScriptError(.name, "there is no table `\(name)` to drop", at: span)
+      do { if try drop(name, frame) { dropped.append("`\(name)`") } } catch  where !dropped.isEmpty {
+        var partial: ScriptError = ScriptError(error, at: span)
+        partial.text += "; the outcome is partial: the statement has dropped \(dropped.joined(separator: ", "))"
+        throw partial
       }
     }
     return .normal
+  }
+
+  /// - Returns: whether the table was a stored or a shared one.
+  private func drop(_ name: String, _ frame: Frame) throws -> Bool {
+    let session = frame.session
+    if let slot = scope.slot(of: name), frame.locals[slot].isAnyTable {
+      frame.locals[slot] = .missing
+    } else if session.globals.value(name)?.isAnyTable == true {
+      do { try TableTransaction.requireNoStrictOne(toChange: "the set of tables") } catch { throw placed(error) }
+      session.globals.remove(name)
+    } else if try session.dropStoredTable(name) {
+      return true
+    } else if session.shared.isTable(name) {
+      do { try session.removeShared(name) } catch { throw placed(error) }
+      return true
+    } else if !ifExists {
+      throw ScriptError(.name, "there is no table `\(name)` to drop", at: span)
+    }
+    return false
   }
 }
