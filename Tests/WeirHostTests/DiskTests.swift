@@ -245,6 +245,20 @@ import WeirHost
     #expect(try disk.contents(of: "/a") == Self.bytes(10, 1))
   }
 
+  @Test func theBytesOfAFailedSyncReachTheDiskOnlyIfTheyAreWrittenAgain() throws {
+    let disk = MemoryDisk()
+    let file = try disk.open("/a", .createNew)
+    try disk.syncDirectory("/")
+    try file.write(Self.bytes(1024, 1), at: 0)
+    disk.inject(DiskFaults(failingChange: 1))
+    #expect(throws: HostError.self) { try file.sync() }
+    try file.write(Self.bytes(512, 1), at: 512)
+    try file.sync()
+    #expect(try disk.contents(of: "/a") == Self.bytes(1024, 1))
+    disk.losePower()
+    #expect(try disk.contents(of: "/a") == [UInt8](repeating: 0, count: 512) + Self.bytes(512, 1))
+  }
+
   @Test func aMachineThatStoppedDoesNothingUntilItIsStartedAgain() throws {
     for last in 1...5 {
       let disk = MemoryDisk()

@@ -11,8 +11,9 @@ final class MemoryContent: Sendable {
   /// Cuts the bytes, or adds zeros.
   func truncate(to size: Int) { images.withLock { $0.truncate(to: size) } }
   func sync() { images.withLock { $0.sync() } }
-  /// After a failed sync: the durable bytes stay unchanged, and later syncs do not write the lost ones.
-  func loseUnsynced() { images.withLock { $0.forgetChanges() } }
+  /// After a failed sync, as on ext4: the unsynced bytes stay readable until a power loss, but no later sync takes
+  /// them unless they are written again. The next sync still takes the length.
+  func loseUnsynced() { images.withLock { $0.forgetWrites() } }
 
   /// A file of its own with the bytes that are left.
   func afterPowerLoss(_ survival: inout Survival) -> MemoryContent {
@@ -59,13 +60,11 @@ private struct FileImages {
   mutating func sync() {
     var everything = Survival.all
     safe = left(&everything)
-    forgetChanges()
-  }
-
-  mutating func forgetChanges() {
-    unsynced = []
+    forgetWrites()
     hasUnsyncedSize = false
   }
+
+  mutating func forgetWrites() { unsynced = [] }
 
   /// The safe bytes, with what survives of the others.
   func left(_ survival: inout Survival) -> [UInt8] {
