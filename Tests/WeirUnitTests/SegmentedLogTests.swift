@@ -38,12 +38,7 @@ import WeirLog
     var log = try Self.open(disk)
     var model: [Entry] = []
     for _ in 0..<80 {
-      let present = model.filter { $0.firstOffset >= log.firstOffset }
       switch random.next(below: 9) {
-      case 0 where !present.isEmpty:
-        let offset = present[Int(random.next(below: UInt64(present.count)))].firstOffset
-        try log.removeEntries(from: offset)
-        model.removeAll { $0.firstOffset >= offset }
       case 1: try log.dropFiles(below: Int(random.next(below: UInt64(log.endOffset + 1))))
       case 2: log = try Self.open(disk)
       case 3:
@@ -93,25 +88,75 @@ import WeirLog
   /// After a failure the entries that stay have no gap.
   @Test func aPowerFailureWhileEntriesAreRemovedLeavesNoGap() throws {
     for change in 1...12 {
-      for cutsEnd in [true, false] {
-        let disk = MemoryDisk()
-        let log = try Self.open(disk)
-        let entries = (0..<40).map { (count: 2, bytes: [UInt8](repeating: UInt8($0), count: 300)) }
-        for entry in entries { try log.append([entry]) }
-        var model: [Entry] = []
-        Self.add(entries, to: &model)
-        disk.inject(DiskFaults(lastChange: change))
-        do {
-          if cutsEnd { try log.removeEntries(from: 10) } else { try log.dropFiles(below: 70) }
-        } catch is KernelError {
-          // The machine has stopped.
-        }
-        disk.losePower(seed: UInt64(change))
-        let opened = try Self.open(disk)
-        let expected = model.filter { $0.firstOffset >= opened.firstOffset && $0.endOffset <= opened.endOffset }
-        #expect(try Self.entries(of: opened) == expected)
-        #expect(cutsEnd ? opened.firstOffset == 0 && opened.endOffset >= 10 : opened.endOffset == 80)
+      let disk = MemoryDisk()
+      let log = try Self.open(disk)
+      let entries = (0..<40).map { (count: 2, bytes: [UInt8](repeating: UInt8($0), count: 300)) }
+      for entry in entries { try log.append([entry]) }
+      var model: [Entry] = []
+      Self.add(entries, to: &model)
+      disk.inject(DiskFaults(lastChange: change))
+      do { try log.dropFiles(below: 70) } catch is KernelError {
+        // The machine has stopped.
       }
+      disk.losePower(seed: UInt64(change))
+      let opened = try Self.open(disk)
+      #expect(try Self.entries(of: opened) == model.filter { $0.firstOffset >= opened.firstOffset })
+      #expect(opened.endOffset == 80)
+    }
+  }
+
+  private static func openExact(_ disk: any Disk) throws -> SegmentedLog {
+    try SegmentedLog("/log", on: disk, clock: SystemClock(), identity: 7, hasExactIndex: true)
+  }
+
+  /// Writes four entries of two offsets.
+  private static func appendAtomically(to log: SegmentedLog, entryBytes: Int = 700) throws {
+    try log.appendAtomically(count: 8, syncs: true) { (2, [UInt8](repeating: UInt8($0), count: entryBytes)) }
+  }
+
+  enum Fault: CaseIterable { case error, outage, kill, powerLoss }
+
+  @Test(arguments: Fault.allCases) func anAtomicWriteLeavesAllOfItsEntriesOrNone(fault: Fault) throws {
+    for change in 1... {
+      let disk = MemoryDisk()
+      var log = try Self.openExact(disk)
+      try Self.appendAtomically(to: log)
+      let stops = fault == .kill || fault == .powerLoss
+      disk.inject(
+        stops
+          ? DiskFaults(lastChange: change) : DiskFaults(failingChange: change, failingCount: fault == .error ? 1 : 99))
+      let isAcknowledged = (try? Self.appendAtomically(to: log)) != nil
+      guard disk.changeCount >= change else { return #expect(change > 5) }
+      if fault == .powerLoss { disk.losePower(seed: UInt64(change)) } else { disk.inject(DiskFaults()) }
+      if stops { log = try Self.openExact(disk) }
+      let end = log.endOffset
+      #expect((isAcknowledged ? [16] : stops ? [8, 16] : [8]).contains(end), "change \(change)")
+      try Self.appendAtomically(to: log)
+      disk.losePower()
+      try SegmentedLog.verify(in: "/log", on: disk)
+      let firstBytes = try Self.entries(of: try Self.openExact(disk)).map { Int($0.bytes[0]) }
+      #expect(firstBytes == stride(from: 0, to: end + 8, by: 2).map { $0 % 8 }, "change \(change)")
+    }
+  }
+
+  @Test func anAtomicWriteThatHasLostItsEndKeepsItsStart() throws {
+    let disk = MemoryDisk()
+    try Self.appendAtomically(to: try Self.openExact(disk), entryBytes: 70_000)
+    try disk.open("/log/data0.log", .existing).truncate(to: 300 * LogFragment.sectorBytes)
+    let log = try Self.openExact(disk)
+    #expect(log.endOffset == 4 && log.missingOffsets == [4...6])
+  }
+
+  @Test func entriesAfterAFailedStartOfAFileSurvive() throws {
+    for change in 1...8 {
+      let disk = MemoryDisk()
+      let log = try Self.open(disk)
+      try log.append([(1, [1])])
+      disk.inject(DiskFaults(failingChange: change))
+      try? log.startSegment()
+      disk.inject(DiskFaults())
+      try log.append([(1, [2])])
+      #expect(try Self.entries(of: try Self.open(disk)).map(\.bytes) == [[1], [2]], "change \(change)")
     }
   }
 

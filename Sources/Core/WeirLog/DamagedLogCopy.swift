@@ -69,6 +69,7 @@ package struct DamagedLogCopy {
       try SegmentedLog.verify(in: directory, on: disk)
       return nil
     } catch let error as KernelError where error.isOfUnreadableFile && error.cause != .systemLimit {
+      if error.cause == .deviceFailure { throw error }
       return error.text
     }
   }
@@ -92,8 +93,12 @@ package struct DamagedLogCopy {
     let name: String? = try Self.lastFile(in: folder, on: disk)?.name
     guard try name == Self.lastFile(in: directory, on: disk)?.name else { return false }
     guard let name else { return true }
-    let files: [MappedFile] = try onDisk { try [folder, directory].map { try disk.map(FilePath.join($0, name)) } }
-    return withExtendedLifetime(files) { files[0].bytes.elementsEqual(files[1].bytes) }
+    let files: [LogReader] = try [folder, directory].map { folder in
+      try onDisk { try LogReader(mapping: FilePath.join(folder, name), on: disk) }
+    }
+    let isSame: Bool = files[0].bytes.elementsEqual(files[1].bytes)
+    for file in files { try file.requireRead(through: file.bytes.count) }
+    return isSame
   }
 
   /// The entries that opening has removed.
@@ -120,14 +125,13 @@ package struct DamagedLogCopy {
       try !hasSameEntries(as: FilePath.parent(of: folder))
     else { return nil }
     let path: String = FilePath.join(folder, name)
-    let file: MappedFile = try onDisk { try disk.map(path) }
-    defer { withExtendedLifetime(file) {} }
-    var reader = LogReader(file.bytes, path)
+    var reader = try onDisk { try LogReader(mapping: path, on: disk) }
     var end = 0
     // Opening has kept the entries before the first bad record.
     while case .success(let record?) = Result(catching: { try reader.next() }) {
       if record.kind == .whole { end = try SegmentFiles.entry(record).endOffset }
     }
+    try reader.requireRead(through: reader.bytes.count)
     return Remainder(file: number, offset: end, path: path, rescue: rescue)
   }
 }

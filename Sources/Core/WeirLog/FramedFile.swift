@@ -20,19 +20,19 @@ package enum FramedFile {
   /// A log may end with a record that a crash has cut.
   /// - Throws: `.io` with the path and the offset of the damage.
   package static func verify(_ path: String, as kind: Kind, on disk: any Disk) throws {
+    guard kind == .manifest else {
+      _ = try verifyLog(path, on: disk)
+      return
+    }
     let file = try disk.map(path)
     file.watch()
-    try withExtendedLifetime(file) {
-      if kind == .log { _ = try verifyLog(file.bytes, path) } else { try verifyManifest(file.bytes, path) }
-    }
+    try withExtendedLifetime(file) { try verifyManifest(file.bytes, path) }
   }
 
   /// Also checks that a log has its header, and is as long as its mark says.
   package static func verify(log path: String, upTo mark: LogEndMark?, on disk: any Disk) throws {
     guard try disk.exists(path) else { throw FilePlace(path).missing }
-    let file = try disk.map(path)
-    file.watch()
-    let end = try withExtendedLifetime(file) { try verifyLog(file.bytes, path) }
+    let end = try verifyLog(path, on: disk)
     guard end.offset > 0 else { throw end.damaged("it has no beginning") }
     try mark?.require(end: end)
   }
@@ -51,9 +51,9 @@ package enum FramedFile {
   }
 
   /// - Returns: the end of the last record.
-  private static func verifyLog(_ bytes: UnsafeRawBufferPointer, _ path: String) throws -> FilePlace {
-    var reader = LogReader(bytes, path)
-    reader.isShared = bytes.dropFirst(LogFragment.headerBytes).starts(with: "weirmap".utf8)
+  private static func verifyLog(_ path: String, on disk: any Disk) throws -> FilePlace {
+    var reader = try LogReader(mapping: path, on: disk)
+    reader.isShared = reader.bytes.dropFirst(LogFragment.headerBytes).starts(with: "weirmap".utf8)
     try reader.requireWholeSectors()
     var count = 0
     while try reader.next() != nil {

@@ -46,6 +46,9 @@ package struct LogEndMark: Sendable, Equatable {
     return mark.bytes == bytes ? mark : nil
   }
 
+  /// The length of a file that is known to be synced; 0 if the mark is about another one.
+  package func byteCount(ofFile number: Int64) -> Int { number == fileNumber ? byteCount : 0 }
+
   /// - Precondition: the records of the log and the name of its file are on the disk.
   package func write(on disk: any Disk) {
     do { try disk.open(path, .readWrite).write(bytes, at: 0) } catch {

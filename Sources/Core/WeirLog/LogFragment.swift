@@ -85,6 +85,9 @@ package struct LogPosition: Sendable, Equatable {
   /// The number of the next record; nil where that record has to say it.
   let number: UInt32?
 
+  /// The start of a file.
+  static let start: LogPosition = LogPosition(byteOffset: 0, checksum: 0, number: 0)
+
   init(byteOffset: Int, checksum: UInt32, number: UInt32?) {
     (self.byteOffset, self.checksum, self.number) = (byteOffset, checksum, number)
   }

@@ -80,13 +80,13 @@ final class LogIndex {
 
   /// Remembers where an entry begins, unless there is a mark shortly before it.
   /// - Parameter isFinal: marks the entry in any case, so that its loss can be noticed.
-  func note(_ offset: Int, at position: LogPosition, in number: Int, isFinal: Bool = false) {
+  func note(_ mark: Mark, isFinal: Bool = false) {
     if let last = marks.last {
-      guard last.offset < offset else { return }
-      let isNear = last.file == number && position.byteOffset - last.position.byteOffset < LogIndex.distanceBytes
-      if isNear, !isFinal { return }
+      guard last.offset < mark.offset else { return }
+      let distance: Int = mark.position.byteOffset - last.position.byteOffset
+      if last.file == mark.file, distance < LogIndex.distanceBytes, !isFinal { return }
     }
-    marks.append(Mark(offset: offset, file: number, position: position))
+    marks.append(mark)
     if !isExact { store() }
   }
 

@@ -8,30 +8,61 @@ struct LogReader {
     let place: FilePlace
   }
 
-  let bytes: UnsafeRawBufferPointer
+  private(set) var bytes: UnsafeRawBufferPointer
   private let path: String
   /// Whether a `SharedLog` wrote the file: a record that a killed process did not finish has eight zeros first.
   var isShared = false
   /// Behind the last whole record.
   var chain = LogChain()
   var end = 0
+  /// The mapping that has the bytes; nil for a copy.
+  private var source: (file: MappedFile, disk: any Disk)?
+  /// The offset before which `evict` has released the pages.
+  private var residentStart: Int = 0
 
   init(_ bytes: UnsafeRawBufferPointer, _ path: String) {
     self.bytes = bytes
     self.path = path
   }
 
+  /// Reads a file as memory, which stays valid as long as the reader. A page that cannot be read has zeros, so code
+  /// that takes zeros in `bytes` for an answer calls `requireRead`.
+  init(mapping path: String, on disk: any Disk) throws(HostError) {
+    let file: MappedFile = try disk.map(path)
+    file.watch()
+    self.init(file.bytes, path)
+    source = (file, disk)
+  }
+
   /// Goes on behind a record that somebody has read before.
-  init(_ bytes: UnsafeRawBufferPointer, _ path: String, from position: LogPosition) {
-    self.init(bytes, path)
+  mutating func seek(to position: LogPosition) {
     end = min(position.byteOffset, bytes.count)
     chain = LogChain(number: position.number ?? numberOfNext, checksum: position.checksum)
+    residentStart = min(residentStart, end)
   }
 
   private var numberOfNext: UInt32 {
     let start = LogFragment.start(behind: end)
-    guard start + LogFragment.headerBytes <= bytes.count else { return 0 }
-    return LogFragment(header: UnsafeRawBufferPointer(rebasing: bytes[start...])).number
+    return start + LogFragment.headerBytes <= bytes.count ? header(at: start).number : 0
+  }
+
+  /// - Precondition: the file has a whole header there.
+  func header(at offset: Int) -> LogFragment { LogFragment(header: UnsafeRawBufferPointer(rebasing: bytes[offset...])) }
+
+  /// Checks that the device has delivered the bytes up to an offset. Those that a writer has cut off count as zeros.
+  /// - Throws: `.io` that names the file.
+  func requireRead(through offset: Int) throws {
+    guard let source, case let lost = source.file.lostOffset, lost <= offset else { return }
+    try onDisk {
+      if try source.disk.status(of: path)?.size ?? .max > lost { throw HostError.deviceFailure("read", path) }
+    }
+  }
+
+  /// Takes the pages that were read out of the resident memory, where they would count against its limit.
+  mutating func evict() {
+    guard end - residentStart >= 1 << 20, let base = bytes.baseAddress else { return }
+    source?.file.evict(from: base + residentStart, to: base + end)
+    residentStart = end
   }
 
   var position: LogPosition { LogPosition(byteOffset: end, checksum: chain.checksum, number: chain.number) }
@@ -43,6 +74,11 @@ struct LogReader {
     guard bytes.count % LogFragment.sectorBytes != 0 else { return }
     throw FilePlace(path, bytes.count).damaged(
       "it ends within a sector of \(LogFragment.sectorBytes) bytes, so a part of it is missing")
+  }
+
+  /// Ignores the bytes after the last whole sector.
+  mutating func dropPartialSector() {
+    bytes = UnsafeRawBufferPointer(rebasing: bytes.dropLast(bytes.count % LogFragment.sectorBytes))
   }
 
   /// Whether there is something behind the last whole record that does not belong to it.
@@ -81,10 +117,11 @@ struct LogReader {
     guard offset + LogFragment.headerBytes <= bytes.count else { return nil }
     let sectorEnd = LogFragment.roundedUp(offset + 1)
     if bytes[offset..<min(sectorEnd, bytes.count)].allSatisfy({ $0 == 0 }) || isUnfinished(at: offset, chain) {
+      try requireRead(through: offset)
       try requireEnd(behind: sectorEnd, chain)
       return nil
     }
-    let fragment = LogFragment(header: UnsafeRawBufferPointer(rebasing: bytes[offset...]))
+    let fragment = header(at: offset)
     let start = offset + LogFragment.headerBytes
     guard fragment.mark == LogFragment.mark, fragment.number == chain.number, fragment.kind != nil,
       start + fragment.length <= sectorEnd
@@ -109,7 +146,7 @@ struct LogReader {
   private func requireEnd(behind offset: Int, _ chain: LogChain) throws {
     var sector = offset
     while sector + LogFragment.headerBytes <= bytes.count {
-      let fragment = LogFragment(header: UnsafeRawBufferPointer(rebasing: bytes[sector...]))
+      let fragment = header(at: sector)
       if fragment.mark == LogFragment.mark, fragment.kind != nil, fragment.firstOfWrite > chain.number {
         throw FilePlace(path, offset).damaged("a record is missing before later ones")
       }

@@ -55,13 +55,12 @@ package final class LogRescue {
     _ path: String, preamble: UInt32 = 1, length: Int = 0, _ body: ([UInt8], FilePlace) throws -> Void
   ) throws {
     guard try disk.exists(path) else { return try noteGap(FilePlace(path).missing.text) }
-    let file = try disk.map(path)
-    defer { withExtendedLifetime(file) {} }
-    var reader = LogReader(file.bytes, path)
+    var reader = try LogReader(mapping: path, on: disk)
     reader.isShared = true
     while true {
       let (number, start) = (reader.chain.number, reader.end)
       let next = Result { try reader.next() }
+      if case .failure(let error) = next, ErrorCause.of(error) == .deviceFailure { throw error }
       if case .success(let record?) = next {
         guard number >= preamble else { continue }
         try body(record.bytes, record.place)
@@ -71,13 +70,14 @@ package final class LogRescue {
         let count = reader.chain.number - max(number, preamble)
         try noteGap(
           "'\(path)' has \(count == 1 ? "a bad record" : "\(count) bad records") at byte \(start)",
-          bytes: Array(file.bytes[start..<reader.end]), isOpenEnded: count > 1)
+          bytes: Array(reader.bytes[start..<reader.end]), isOpenEnded: count > 1)
       } else {
-        let isCut = file.bytes.count < max(length, 1) || file.bytes.count % LogFragment.sectorBytes != 0
+        try reader.requireRead(through: reader.bytes.count)
+        let isCut = reader.bytes.count < max(length, 1) || reader.bytes.count % LogFragment.sectorBytes != 0
         if case .success = next, start >= length, number >= preamble, !isCut { return }
         return try noteGap(
           "'\(path)' \(isCut ? "is cut short" : "has a bad record") at byte \(start)",
-          bytes: Array(file.bytes[start...].prefix(1 << 16)))
+          bytes: Array(reader.bytes[start...].prefix(1 << 16)))
       }
     }
   }

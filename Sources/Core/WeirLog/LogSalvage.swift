@@ -14,7 +14,7 @@ extension SegmentedLog {
     var isEndKnown = true
     for number in try onDisk({ try disk.list(directory) }).compactMap(SegmentFiles.number).sorted() {
       let path = files.path(number)
-      let bytes = try onDisk { try disk.contents(of: path) }
+      let bytes = try onDisk { try disk.copiedContents(of: path) }
       isEndKnown = try bytes.withUnsafeBytes { try salvage($0, path, body) }
     }
     return isEndKnown

@@ -8,29 +8,34 @@ import WeirHost
 /// being written and goes; anything else that does not fit is damage, and refused. The file always ends with a whole
 /// sector, so that not even a damaged length looks like an end.
 ///
-/// One writer at a time. `append` returns when its record has reached the disk.
+/// One writer at a time. `append` returns when its record has reached the disk. After a fault of the disk, the next
+/// append or sync repairs the file: see `FileSync`.
 package final class RecordLog: @unchecked Sendable {
   // Unchecked: the owner sees to it that one thread writes at a time.
-  package let path: String
+  /// The owner may rename the file.
+  package var path: String {
+    get { fileSync.path }
+    set { fileSync.path = newValue }
+  }
   private let file: any OpenFile
   private var end: LogEnd
   /// Where the log ended before its last record; nil where that cannot be taken back.
   private var endBefore: LogEnd?
   /// Syncs the records without the owner's lock.
   package let fileSync: FileSync
-  /// A write failed, and the file may have something behind its records.
-  private var hasRest = false
-  package var isBroken: Bool { hasRest || fileSync.failure != nil }
+  /// Whether the disk may lack records, or have some that were taken back.
+  package var isBroken: Bool { fileSync.isBroken }
   /// Records that were added since the last sync.
   var unsyncedCount: Int { fileSync.unsyncedCount }
 
-  fileprivate init(path: String, file: any OpenFile, end: LogEnd, endBefore: LogEnd? = nil) {
-    self.path = path
+  fileprivate init(_ file: any OpenFile, end: LogEnd, endBefore: LogEnd? = nil, tail: LogTail = LogTail()) {
     self.file = file
-    fileSync = FileSync(file)
+    fileSync = FileSync(file, tail: tail)
     self.end = end
     self.endBefore = endBefore
   }
+
+  deinit { fileSync.abandon() }
 
   /// Bytes of the records and what is around them.
   package var byteCount: Int { end.offset }
@@ -42,7 +47,7 @@ package final class RecordLog: @unchecked Sendable {
   /// - Throws: `.io`.
   package static func create(_ path: String, on disk: any Disk, identity: UInt64) throws -> RecordLog {
     let file = try onDisk { try disk.open(path, .truncate) }
-    let log = RecordLog(path: path, file: file, end: LogEnd())
+    let log = RecordLog(file, end: LogEnd())
     try log.write([header(identity)], kind: .header)
     log.endBefore = nil
     return log
@@ -65,8 +70,8 @@ package final class RecordLog: @unchecked Sendable {
 
   /// Adds a record.
   ///
-  /// When that fails, the file is brought back to what it was; where that fails too, `isBroken` is set and nothing can
-  /// be added any more.
+  /// When that fails, the file is brought back to what it was; where that fails too, `isBroken` is set and the error
+  /// says that the outcome is unknown.
   /// - Throws: `.io`.
   package func append(_ record: [UInt8]) throws { try append([record]) }
 
@@ -85,28 +90,25 @@ package final class RecordLog: @unchecked Sendable {
   package static let recordsMax = LogFragment.recordsPerWriteMax
 
   private func write(_ records: [[UInt8]], kind: LogFragment.Kind, syncs: Bool = true) throws {
-    guard !isBroken else { throw RecordLog.broken(path) }
+    try onDisk { try fileSync.repair() }
     let (next, beforeLast, bytes) = end.adding(records, kind, recordsBefore: unsyncedCount)
-    do { try file.write(bytes, at: end.tailStart) } catch {
-      takeBack()
-      throw failure(error)
-    }
-    do { if syncs { try fileSync.sync(isForced: true) } } catch {
-      if !isBroken { takeBack() }
-      throw failure(error)
+    do throws(HostError) {
+      try fileSync.append(recordCount: records.count) { () throws(HostError) in
+        try file.write(bytes, at: end.tailStart)
+        return next.position
+      }
+      if syncs { try fileSync.sync() }
+    } catch {
+      let failure: HostError = error.naming(path, for: file.path)
+      do { try takeBack() } catch { throw KernelError.unknownOutcome(of: failure) }
+      throw KernelError(failure)
     }
     (endBefore, end) = (beforeLast, next)
-    if !syncs { fileSync.noteRecords(records.count) }
   }
 
   /// Returns when all records have reached the disk.
-  /// - Throws: `.io`; then nothing can be added any more.
-  package func sync() throws {
-    do { try fileSync.sync() } catch { throw failure(error) }
-  }
-
-  /// The error of a write, after the attempt to take it back.
-  private func failure(_ error: HostError) -> KernelError { isBroken ? .unknownOutcome(of: error) : KernelError(error) }
+  /// - Throws: `.io`; the records stay in the log.
+  package func sync() throws { try onDisk { try fileSync.sync() } }
 
   /// The start of the last record; nil when it is not known.
   var positionOfLast: LogPosition? { endBefore?.position }
@@ -114,17 +116,21 @@ package final class RecordLog: @unchecked Sendable {
   /// Behind the last record.
   package var position: LogPosition { end.position }
 
-  private static func broken(_ path: String) -> KernelError {
-    KernelError(.io, "the file '\(path)' cannot be written any more, because an earlier write failed")
-  }
-
   /// Leaves a note behind the last record: a record of one byte, whose loss does no harm. It is not synced, and the
   /// next record takes its place, so that no crash leaves a record behind a note that is missing. Where the disk
   /// refuses, there is none.
   package func note() {
     guard !isBroken else { return }
     let (_, _, bytes) = end.adding([[RecordLog.noteByte]], .whole, recordsBefore: unsyncedCount)
-    do { try file.write(bytes, at: end.tailStart) } catch { takeBack() }
+    do throws(HostError) {
+      try fileSync.append(recordCount: 0) { () throws(HostError) in
+        try file.write(bytes, at: end.tailStart)
+        return end.position
+      }
+    } catch {
+      // After a second failure, `isBroken` tells the owner.
+      try? takeBack()
+    }
   }
 
   /// One byte always has room in the sector in which its record begins, so that a note is never torn.
@@ -132,66 +138,31 @@ package final class RecordLog: @unchecked Sendable {
   package static func isNote(_ record: UnsafeRawBufferPointer) -> Bool { record.count == 1 && record[0] == noteByte }
 
   /// Takes the last record back.
-  ///
-  /// When that fails, nothing can be added any more, and the record is there or not.
   /// - Precondition: it was added or read since the log was made or opened, and is the only one that is taken back.
-  /// - Throws: `.io`.
+  /// - Throws: as `removeRecords`.
   package func removeLast() throws {
-    guard !isBroken, let endBefore else { throw RecordLog.broken(path) }
-    end = endBefore
-    self.endBefore = nil
-    takeBack()
-    if isBroken { throw RecordLog.broken(path) }
+    guard let endBefore else { throw KernelError(.io, "the last record of '\(path)' cannot be taken back") }
+    try removeRecords(after: Savepoint(end: endBefore))
   }
 
-  /// Takes away all records behind a position.
-  ///
-  /// When that fails, nothing can be added any more, and the records are there or not.
-  /// - Throws: `.io`.
-  package func removeRecords(behind position: LogPosition) throws {
-    guard !isBroken else { throw RecordLog.broken(path) }
-    guard position.byteOffset < end.offset else { return }
-    // The sector in which the records are to end, and the next one, where the first of those that go may begin.
-    let start = position.byteOffset / LogFragment.sectorBytes * LogFragment.sectorBytes
-    var bytes = [UInt8](repeating: 0, count: 2 * LogFragment.sectorBytes)
-    try bytes.withUnsafeMutableBytes { bytes in
-      _ = try onDisk { try file.read(into: bytes, at: start) }
-      let beginning = LogPosition(
-        byteOffset: position.byteOffset - start, checksum: position.checksum, number: position.number)
-      let reader = LogReader(UnsafeRawBufferPointer(bytes), path, from: beginning)
-      end = LogEnd(UnsafeRawBufferPointer(bytes), reader.chain, reader.end, startingAt: start)
-    }
+  /// An end of the log to which it can return without reading the disk.
+  package struct Savepoint { fileprivate let end: LogEnd }
+
+  package var savepoint: Savepoint { Savepoint(end: end) }
+
+  /// Takes away the records that were added since a savepoint.
+  /// - Throws: `.io`. The log is broken then, and a restart before its repair may find the records.
+  package func removeRecords(after savepoint: Savepoint) throws {
+    guard savepoint.end.offset < end.offset else { return }
+    end = savepoint.end
     endBefore = nil
-    takeBack()
-    if isBroken { throw RecordLog.broken(path) }
+    try takeBack()
   }
 
   /// Takes from the file what a write may have left behind the records.
-  private func takeBack() {
-    hasRest = true
-    do {
-      try RecordLog.cut(file, end)
-      try fileSync.sync(isForced: true)
-      hasRest = false
-    } catch {
-      // The error of the write is the one to tell, and `isBroken` says the rest.
-    }
-  }
-
-  /// Makes the end of the records that of the file.
-  fileprivate static func cut(_ file: any OpenFile, _ end: LogEnd) throws(HostError) {
-    let sector = LogFragment.sectorBytes
-    try file.truncate(to: end.tailStart + (end.tail.isEmpty ? 0 : sector))
-    if !end.tail.isEmpty {
-      let wanted = end.tail + [UInt8](repeating: 0, count: sector - end.tail.count)
-      do { try file.write(wanted, at: end.tailStart) } catch {
-        // A size limit, or a full disk that copies on write, also refuses overwriting. The failed append cannot have
-        // changed the refused bytes either, so the sector may be right already.
-        let found = UnsafeMutableRawBufferPointer.allocate(byteCount: sector, alignment: 1)
-        defer { found.deallocate() }
-        guard try file.read(into: found, at: end.tailStart) == sector, found.elementsEqual(wanted) else { throw error }
-      }
-    }
+  private func takeBack() throws {
+    fileSync.takeBack(to: end.position) { () throws(HostError) in try LogTail.cut(file, at: end.offset) }
+    try sync()
   }
 }
 
@@ -199,42 +170,38 @@ extension RecordLog {
   /// Opens a log and reads its records.
   ///
   /// What a crash left of a record that was being written is cut off, and what is read is on the disk for good: who
-  /// ended the last process may have left the disk no time.
+  /// ended the last process may have left the disk no time, or a sync of that process may have failed.
   /// - Parameters:
   ///   - identity: what it was made with.
   ///   - position: where reading begins; nil for the first record. There is a record behind it.
+  ///   - limit: the records from this byte on are cut off.
   ///   - mark: the length that the log had at least.
+  ///   - syncedBytes: a length that is known to be synced, for a log without a mark.
   ///   - record: called with each record in turn.
   /// - Throws: `.io` for a log that is missing or damaged, naming it and the place; what `record` throws.
   package static func open(
-    _ path: String, on disk: any Disk, identity: UInt64, from position: LogPosition? = nil, mark: LogEndMark? = nil,
-    _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
+    _ path: String, on disk: any Disk, identity: UInt64, from position: LogPosition? = nil, upTo limit: Int = .max,
+    mark: LogEndMark? = nil, syncedBytes: Int = 0, _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws -> RecordLog {
     let file = try onDisk { try disk.open(path, .existing) }
-    let contents = try onDisk { try disk.map(path) }
-    return try withExtendedLifetime(contents) {
-      let (reader, before) = try read(contents.bytes, path, identity, from: position, record)
-      try mark?.require(end: reader.place)
-      let end = LogEnd(contents.bytes, reader.chain, reader.end)
-      try onDisk {
-        if reader.hasRest { try cut(file, end) }
-        try file.sync()
-      }
-      return RecordLog(
-        path: path, file: file, end: end, endBefore: before.map { LogEnd(contents.bytes, $0.chain, $0.end) })
-    }
+    var reader = try onDisk { try LogReader(mapping: path, on: disk) }
+    let before: LogReader? = try read(&reader, identity, from: position, upTo: limit, record)
+    try mark?.require(end: reader.place)
+    let log = RecordLog(
+      file, end: LogEnd(after: reader), endBefore: before.map(LogEnd.init(after:)),
+      tail: LogTail(after: reader, syncedBytes: mark?.byteCount ?? syncedBytes))
+    try reader.requireRead(through: reader.end - 1)
+    try onDisk { try log.fileSync.recover(through: file, hasRest: reader.hasRest) }
+    return log
   }
 
   /// Whether a record was added to a log, whatever its identity.
   /// - Throws: `.io`
   package static func hasRecords(_ path: String, on disk: any Disk) throws -> Bool {
-    let file = try onDisk { try disk.map(path) }
-    return try withExtendedLifetime(file) {
-      try refuseNewerFormat(file.bytes, path)
-      let whole = file.bytes.prefix(file.bytes.count / LogFragment.sectorBytes * LogFragment.sectorBytes)
-      var reader = LogReader(UnsafeRawBufferPointer(rebasing: whole), path)
-      return try reader.next() != nil && reader.next() != nil
-    }
+    var reader = try onDisk { try LogReader(mapping: path, on: disk) }
+    try refuseNewerFormat(reader.bytes, path)
+    reader.dropPartialSector()
+    return try reader.next() != nil && reader.next() != nil
   }
 
   /// Reads the records of a log that somebody else may be writing to.
@@ -244,27 +211,30 @@ extension RecordLog {
   ) throws {
     // Read, not mapped: the file may become shorter meanwhile.
     let bytes = try onDisk { try disk.copiedContents(of: path) }
-    _ = try bytes.withUnsafeBytes { try read($0, path, identity, record) }
+    try bytes.withUnsafeBytes {
+      var reader = LogReader($0, path)
+      _ = try read(&reader, identity, record)
+    }
   }
 
-  /// - Returns: the reader behind the last record, and before it.
+  /// Moves a reader from the start of its file to the end of the last record.
+  /// - Returns: the reader before that record.
   private static func read(
-    _ bytes: UnsafeRawBufferPointer, _ path: String, _ identity: UInt64, from position: LogPosition? = nil,
+    _ reader: inout LogReader, _ identity: UInt64, from position: LogPosition? = nil, upTo limit: Int = .max,
     _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
-  ) throws -> (reader: LogReader, before: LogReader?) {
-    try refuseNewerFormat(bytes, path)
-    var reader = LogReader(bytes, path)
+  ) throws -> LogReader? {
+    try refuseNewerFormat(reader.bytes, reader.place.path)
     try reader.requireWholeSectors()
     try reader.readHeader(identity)
-    if let position { reader = LogReader(bytes, path, from: position) }
+    if let position { reader.seek(to: position) }
     var before: LogReader?
     var last = reader
-    while let found = try reader.next() {
+    while reader.end < limit, let found = try reader.next() {
       guard found.kind == .whole else { throw found.place.damaged("a second beginning") }
       try found.bytes.withUnsafeBytes { try record($0, found.place) }
       (before, last) = (last, reader)
     }
-    return (reader, before)
+    return before
   }
 }
 
@@ -287,14 +257,10 @@ private struct LogEnd {
 
   init() {}
 
-  /// - Parameters:
-  ///   - end: the offset of the end in `bytes`.
-  ///   - start: where `bytes` begin in the file, at a sector.
-  init(_ bytes: UnsafeRawBufferPointer, _ chain: LogChain, _ end: Int, startingAt start: Int = 0) {
-    self.chain = chain
-    let tailStart = end / LogFragment.sectorBytes * LogFragment.sectorBytes
-    tail = Array(bytes[tailStart..<end])
-    self.tailStart = start + tailStart
+  init(after reader: LogReader) {
+    chain = reader.chain
+    tailStart = reader.end / LogFragment.sectorBytes * LogFragment.sectorBytes
+    tail = Array(reader.bytes[tailStart..<reader.end])
   }
 
   var offset: Int { tailStart + tail.count }

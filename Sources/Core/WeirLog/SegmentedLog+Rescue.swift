@@ -11,10 +11,7 @@ extension SegmentedLog {
     var next = marks.first?.offset
     var last = marks.first?.file ?? 0
     for number in try disk.list(directory).compactMap(SegmentFiles.number).sorted() {
-      let file = try disk.map(files.path(number))
-      file.watch()
-      defer { withExtendedLifetime(file) {} }
-      var reader = LogReader(file.bytes, files.path(number))
+      var reader = try LogReader(mapping: files.path(number), on: disk)
       try reader.requireWholeSectors()
       while let record = try reader.next() {
         guard record.kind == .whole else { continue }

@@ -15,9 +15,12 @@ package final class SegmentedLog: @unchecked Sendable {
     /// How many offsets it covers; at least 1.
     package let count: Int
     package let bytes: [UInt8]
+    /// Whether the next entry belongs to the same atomic write.
+    let isContinued: Bool
 
-    package init(firstOffset: Int, count: Int, bytes: [UInt8]) {
+    package init(firstOffset: Int, count: Int, bytes: [UInt8], isContinued: Bool = false) {
       (self.firstOffset, self.count, self.bytes) = (firstOffset, count, bytes)
+      self.isContinued = isContinued
     }
 
     package var endOffset: Int { firstOffset + count }
@@ -36,10 +39,12 @@ package final class SegmentedLog: @unchecked Sendable {
   package private(set) var endOffset: Int
   /// Offsets that the index listed when the log was opened, and that no file has. More may be missing after the last.
   package private(set) var missingOffsets: [ClosedRange<Int>] = []
-  /// The last entry that was appended since the log was opened or cut.
+  /// The last entry that was appended since the log was opened.
   private var lastEntry: LogIndex.Mark?
   /// The entries before this offset are known to be synced.
   private var knownSyncedOffset: Int = 0
+  /// Whether the next file may exist after a failed attempt to make it. It would hide further entries of the last one.
+  private var isStartingSegment: Bool = false
 
   /// Opens a log, or makes one where there is none.
   ///
@@ -104,32 +109,75 @@ package final class SegmentedLog: @unchecked Sendable {
   /// Adds entries with one write. A crash meanwhile leaves the first of them, up to any one.
   /// - Parameter syncs: false for entries that outlive the process, but not the machine before the next sync.
   /// - Precondition: they are `RecordLog.recordsMax` at most.
-  /// - Throws: `.io`; then none was added.
+  /// - Throws: `.io`; then none was added, unless the error says that the outcome is unknown.
   package func append(_ entries: [(count: Int, bytes: [UInt8])], syncs: Bool = true) throws {
-    if last.byteCount >= segmentBytes { try startSegment() }
-    let position = last.position
-    knownSyncedOffset = syncedOffset
+    guard let lastCount = entries.last?.count else { return }
+    try prepareAppend(recordCount: entries.count)
+    let first: LogIndex.Mark = mark(endOffset, at: last.position)
     var next = endOffset
     let records = entries.map { entry in
       defer { next += entry.count }
       return SegmentFiles.record(firstOffset: next, count: entry.count, entry.bytes)
     }
     try last.append(records, syncs: syncs)
-    let file = segments[segments.count - 1].number
-    if let count = entries.last?.count {
-      // A record log also syncs by itself, before it gets too many unsynced records.
-      if last.unsyncedCount == records.count { index.store() }
-      index.note(endOffset, at: position, in: file)
-      if syncs { index.store() }
-      lastEntry = last.positionOfLast.map { LogIndex.Mark(offset: next - count, file: file, position: $0) }
+    lastEntry = last.positionOfLast.map { mark(next - lastCount, at: $0) }
+    finishAppend([first], upTo: next)
+  }
+
+  /// Adds a run of offsets of any size. After a crash the log has all of them, or none.
+  /// - Parameter entry: returns the next entry, given the number of offsets before it in this write. Only one entry
+  ///   is in memory at a time.
+  /// - Precondition: the log has an exact index.
+  /// - Throws: as `append`; what `entry` throws.
+  package func appendAtomically(
+    count: Int, syncs: Bool, _ entry: (_ first: Int) throws -> (count: Int, bytes: [UInt8])
+  ) throws {
+    precondition(index.isExact, "another index may list a write that a crash has cut")
+    guard count > 0 else { return }
+    try prepareAppend(recordCount: 1)
+    let start: RecordLog.Savepoint = last.savepoint
+    let end: Int = endOffset + count
+    var marks: [LogIndex.Mark] = []
+    var next: Int = endOffset
+    do {
+      while next < end {
+        let part: (count: Int, bytes: [UInt8]) = try entry(next - endOffset)
+        let isLast: Bool = next + part.count == end
+        marks.append(mark(next, at: last.position))
+        let record = SegmentFiles.record(firstOffset: next, count: part.count, part.bytes, isContinued: !isLast)
+        try last.append([record], syncs: syncs && isLast)
+        next += part.count
+      }
+    } catch {
+      // Entries that the disk keeps count for nothing without the last one.
+      try? last.removeRecords(after: start)
+      throw error
     }
-    endOffset = next
+    lastEntry = marks.last
+    finishAppend(marks, upTo: end)
+  }
+
+  private func mark(_ offset: Int, at position: LogPosition) -> LogIndex.Mark {
+    LogIndex.Mark(offset: offset, file: segments[segments.count - 1].number, position: position)
+  }
+
+  private func prepareAppend(recordCount: Int) throws {
+    if last.byteCount >= segmentBytes || isStartingSegment { try startSegment() }
+    // The record log would sync by itself, which the index would not notice.
+    if last.isBroken || last.unsyncedCount + recordCount > RecordLog.recordsMax { try sync() }
+    noteSync(upTo: syncedOffset)
+  }
+
+  private func finishAppend(_ marks: [LogIndex.Mark], upTo end: Int) {
+    for mark in marks { index.note(mark) }
+    endOffset = end
+    index.store(before: syncedOffset)
     // The next file says until when this one was written to. Where the disk refuses it, the next entry asks again.
     if last.byteCount >= segmentBytes { do { try startSegment() } catch {} }
   }
 
   /// Returns when all entries have reached the disk.
-  /// - Throws: `.io`; then nothing can be added any more.
+  /// - Throws: `.io`; the entries stay in the log.
   package func sync() throws {
     try last.sync()
     index.store()
@@ -141,7 +189,7 @@ package final class SegmentedLog: @unchecked Sendable {
   /// Syncs the present entries without the owner's lock: earlier files are synced already. `noteSync` follows.
   package var fileSync: FileSync { last.fileSync }
 
-  /// - Precondition: no entry was removed since `endOffset` had this value.
+  /// - Parameter offset: the value of `endOffset` before a sync that has succeeded.
   package func noteSync(upTo offset: Int) {
     knownSyncedOffset = max(knownSyncedOffset, offset)
     index.store(before: offset)
@@ -150,7 +198,7 @@ package final class SegmentedLog: @unchecked Sendable {
   /// Puts the last entry into the index, so that the next opening notices a file that was cut.
   /// - Precondition: with an exact index, all entries are synced.
   package func markEnd() {
-    if let mark = lastEntry { index.note(mark.offset, at: mark.position, in: mark.file, isFinal: true) }
+    if let mark = lastEntry { index.note(mark, isFinal: true) }
     index.store()
   }
 
@@ -159,37 +207,11 @@ package final class SegmentedLog: @unchecked Sendable {
   package func startSegment() throws {
     try sync()
     let number = segments[segments.count - 1].number + 1
+    isStartingSegment = true
     let (segment, log) = try files.make(number, startingAt: endOffset, host.clock.wallNanoseconds())
+    isStartingSegment = false
     segments.append(segment)
     last = log
-  }
-
-  /// Removes all entries from an offset on, with which one of them begins.
-  /// - Precondition: `offset` is not below `firstOffset`.
-  /// - Throws: `.io`; then some of them may be there.
-  package func removeEntries(from offset: Int) throws {
-    precondition(offset >= firstOffset, "the entries below \(firstOffset) were dropped")
-    guard offset < endOffset else { return }
-    index.removeMarks { $0.offset >= offset }
-    lastEntry = nil
-    // The latest file goes first, so that no crash leaves a gap.
-    while segments.count > 1, let segment = segments.last, segment.firstOffset >= offset {
-      try files.remove(segment)
-      segments.removeLast()
-    }
-    let segment = segments[segments.count - 1]
-    (last, endOffset) = try files.open(segment, index)
-    guard offset < endOffset else { return }
-    // Opening has marked entries again.
-    index.removeMarks { $0.offset >= offset }
-    var position = segment.start
-    try files.read(segment, from: offset, index) { entry, found in
-      precondition(entry.firstOffset == offset, "no entry begins with \(offset)")
-      position = found
-      return false
-    }
-    try last.removeRecords(behind: position)
-    endOffset = offset
   }
 
   /// Drops the files whose entries are all below an offset. The last file stays.

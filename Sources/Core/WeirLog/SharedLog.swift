@@ -7,11 +7,14 @@ import WeirHost
 /// perhaps one whose first eight bytes are zero, which the next opening cuts off. After a power failure the records up
 /// to the last sync are there; of the others a part from the beginning.
 ///
-/// One thread at a time uses it.
+/// One thread at a time uses it. After a fault of the disk, the next append or sync repairs the file: see `FileSync`.
 package final class SharedLog: @unchecked Sendable {
   // Unchecked: the owner sees to it that one thread uses it at a time.
   /// The owner may rename the file.
-  package var path: String
+  package var path: String {
+    get { fileSync.path }
+    set { fileSync.path = newValue }
+  }
   private let file: any OpenFile
   private var chain: LogChain
   /// Behind the last record.
@@ -21,9 +24,8 @@ package final class SharedLog: @unchecked Sendable {
   private typealias End = (chain: LogChain, byteCount: Int)
   /// Syncs the records without the owner's lock.
   package let fileSync: FileSync
-  /// An earlier write or sync failed.
-  package var isBroken: Bool { failure != nil || fileSync.failure != nil }
-  private var failure: HostError?
+  /// Whether the disk may lack records, or have one that was taken back.
+  package var isBroken: Bool { fileSync.isBroken }
   /// The digit at the end of the file's mark, which tells the owner's format.
   package let version: Int
   /// One fragment.
@@ -31,12 +33,22 @@ package final class SharedLog: @unchecked Sendable {
 
   private static let commitBytes = 8
 
-  private init(_ path: String, _ file: any OpenFile, _ chain: LogChain, byteCount: Int, version: Int) {
-    (self.path, self.file, self.chain, self.byteCount, self.version) = (path, file, chain, byteCount, version)
-    fileSync = FileSync(file)
+  private init(_ file: any OpenFile, _ chain: LogChain, tail: LogTail, version: Int) {
+    self.file = file
+    self.chain = chain
+    self.version = version
+    byteCount = tail.written.byteOffset
+    fileSync = FileSync(file, tail: tail)
   }
 
-  deinit { scratch.deallocate() }
+  deinit {
+    fileSync.abandon()
+    scratch.deallocate()
+  }
+
+  private var position: LogPosition {
+    LogPosition(byteOffset: byteCount, checksum: chain.checksum, number: chain.number)
+  }
 
   // MARK: Opening
 
@@ -46,7 +58,7 @@ package final class SharedLog: @unchecked Sendable {
     _ path: String, on disk: any Disk, identity: UInt64, version: Int = 1
   ) throws -> SharedLog {
     try onDisk { try disk.open(path, .truncate).truncate(to: 0) }
-    let log = SharedLog(path, try onDisk { try disk.openShared(path) }, LogChain(), byteCount: 0, version: version)
+    let log = SharedLog(try onDisk { try disk.openShared(path) }, LogChain(), tail: LogTail(), version: version)
     try header(identity, version).withUnsafeBytes { try log.append($0, .header) }
     log.before = nil
     return log
@@ -74,23 +86,36 @@ package final class SharedLog: @unchecked Sendable {
     return newest
   }
 
-  /// Opens a log and reads its records. A record that was being written when the process ended is cut off.
+  /// Opens a log, reads its records, and makes them durable. One that was being written is cut off.
   /// - Parameters:
   ///   - identity: what it was made with.
+  ///   - syncedBytes: a length that is known to be synced.
   ///   - afterReading: called with the end of the last record, before the file is changed.
   ///   - record: called with each record in turn.
   /// - Throws: `.io` for a log that is missing or damaged, naming file and byte; what `record` throws.
   package static func open(
-    _ path: String, on disk: any Disk, identity: UInt64, version: Int = 1,
+    _ path: String, on disk: any Disk, identity: UInt64, version: Int = 1, syncedBytes: Int = 0,
     afterReading: (FilePlace) throws -> Void = { _ in }, _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws -> SharedLog {
-    let (end, before) = try read(path, on: disk, header: header(identity, version), record)
-    try afterReading(FilePlace(path, end.byteCount))
-    try cut(path, end.byteCount, on: disk)
-    let file = try onDisk { try disk.openShared(path) }
-    let log = SharedLog(path, file, end.chain, byteCount: end.byteCount, version: version)
-    log.before = before
-    return log
+    var reader: LogReader = try sharedReader(path, on: disk)
+    try require(header(identity, version), &reader)
+    var before: End?
+    var end: End = (reader.chain, reader.end)
+    while let found = try reader.next() {
+      reader.evict()
+      guard found.kind == .whole else { throw found.place.damaged("a second beginning") }
+      try found.bytes.withUnsafeBytes { try record($0, found.place) }
+      (before, end) = (end, (reader.chain, reader.end))
+    }
+    try afterReading(reader.place)
+    let tail = LogTail(after: reader, syncedBytes: syncedBytes)
+    try reader.requireRead(through: reader.end - 1)
+    return try onDisk {
+      let log = SharedLog(try disk.openShared(path), reader.chain, tail: tail, version: version)
+      log.before = before
+      try log.fileSync.recover(through: try disk.open(path, .existing), hasRest: reader.hasRest)
+      return log
+    }
   }
 
   /// Reads records without changing the file, which another process may be writing to.
@@ -100,21 +125,20 @@ package final class SharedLog: @unchecked Sendable {
     _ path: String, on disk: any Disk, identity: UInt64, version: Int = 1, from position: inout LogPosition?,
     _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws {
-    let contents = try onDisk { try disk.map(path) }
-    // A writer that opens the log cuts off the bytes after the last record. They then read as zeros.
-    contents.watch()
-    try withExtendedLifetime(contents) {
-      var reader = position.map { LogReader(contents.bytes, path, from: $0) } ?? LogReader(contents.bytes, path)
-      reader.isShared = true
-      if position == nil { try require(header(identity, version), &reader) }
+    var reader: LogReader = try sharedReader(path, on: disk)
+    if let position { reader.seek(to: position) } else { try require(header(identity, version), &reader) }
+    position = reader.position
+    while let found = try reader.next() {
+      reader.evict()
+      try found.bytes.withUnsafeBytes { try record($0, found.place) }
       position = reader.position
-      var residentStart = reader.end
-      while let found = try reader.next() {
-        evict(contents, from: &residentStart, to: reader.end)
-        try found.bytes.withUnsafeBytes { try record($0, found.place) }
-        position = reader.position
-      }
     }
+  }
+
+  private static func sharedReader(_ path: String, on disk: any Disk) throws -> LogReader {
+    var reader: LogReader = try onDisk { try LogReader(mapping: path, on: disk) }
+    reader.isShared = true
+    return reader
   }
 
   private static func require(_ header: [UInt8], _ reader: inout LogReader) throws {
@@ -123,61 +147,37 @@ package final class SharedLog: @unchecked Sendable {
     }
   }
 
-  private static func read(
-    _ path: String, on disk: any Disk, header: [UInt8],
-    _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
-  ) throws -> (end: End, beforeLast: End?) {
-    let contents = try onDisk { try disk.map(path) }
-    return try withExtendedLifetime(contents) {
-      var reader = LogReader(contents.bytes, path)
-      reader.isShared = true
-      try require(header, &reader)
-      var before: End?
-      var end = (reader.chain, reader.end)
-      var residentStart = 0
-      while let found = try reader.next() {
-        evict(contents, from: &residentStart, to: reader.end)
-        guard found.kind == .whole else { throw found.place.damaged("a second beginning") }
-        try found.bytes.withUnsafeBytes { try record($0, found.place) }
-        (before, end) = (end, (reader.chain, reader.end))
-      }
-      return (end, before)
-    }
-  }
-
-  /// Removes what stands behind the last record, and makes the records durable.
-  private static func cut(_ path: String, _ end: Int, on disk: any Disk) throws {
-    try onDisk {
-      let file = try disk.open(path, .existing)
-      let sectorEnd = LogFragment.roundedUp(end)
-      if try file.size() > sectorEnd { try file.truncate(to: sectorEnd) }
-      if end < sectorEnd { try file.write([UInt8](repeating: 0, count: sectorEnd - end), at: end) }
-      try file.sync()
-    }
-  }
-
   // MARK: Records
 
   /// Adds a record. It is there as a whole or not at all, whenever the process ends.
-  /// - Throws: `.io`; then nothing was added.
+  /// - Throws: `.io`; then nothing was added, unless the error says that the outcome is unknown.
   package func append(_ record: UnsafeRawBufferPointer) throws {
     if fileSync.unsyncedCount >= LogFragment.distanceMax { try sync() }
     try append(record, .whole)
-    fileSync.noteRecords(1)
   }
 
   private func append(_ record: UnsafeRawBufferPointer, _ kind: LogFragment.Kind) throws {
-    guard !isBroken else { throw broken }
-    let last = (chain, byteCount)
-    do { try write(record, kind) } catch {
-      takeBack(to: last.1)
-      (chain, byteCount) = last
-      throw KernelError(error.naming(path, for: file.path))
+    let last: End = (chain, byteCount)
+    if isBroken { try sync() }
+    var isCommitting: Bool = false
+    do throws(HostError) {
+      // The header does not count, because the bytes of the first record depend on the count.
+      try fileSync.append(recordCount: kind == .header ? 0 : 1) { () throws(HostError) in
+        try write(record, kind, &isCommitting)
+        return position
+      }
+    } catch {
+      takeBack(to: last)
+      let failure: HostError = error.naming(path, for: file.path)
+      throw isCommitting && isBroken ? KernelError.unknownOutcome(of: failure) : KernelError(failure)
     }
     before = last
   }
 
-  private func write(_ record: UnsafeRawBufferPointer, _ kind: LogFragment.Kind) throws(HostError) {
+  /// - Parameter isCommitting: set before the write that makes the record count.
+  private func write(
+    _ record: UnsafeRawBufferPointer, _ kind: LogFragment.Kind, _ isCommitting: inout Bool
+  ) throws(HostError) {
     var rest = record[...]
     var commit: (place: Int, bytes: UInt64)?
     let unsyncedCount: Int = fileSync.unsyncedCount
@@ -194,6 +194,7 @@ package final class SharedLog: @unchecked Sendable {
       byteCount = start + count
     } while !rest.isEmpty
     guard let commit else { return }
+    isCommitting = true
     let result = withUnsafeBytes(of: commit.bytes) { bytes in
       Result { () throws(HostError) in try file.write(bytes, at: commit.place) }
     }
@@ -203,54 +204,33 @@ package final class SharedLog: @unchecked Sendable {
 
   /// Takes the last record back.
   /// - Precondition: it is the only one that is taken back, and was added since the log was made or opened.
-  /// - Throws: `.io`; then nothing can be added any more, and the record is there or not.
+  /// - Throws: `.io`. The log is broken then, and a restart before its repair may find the record.
   package func removeLast() throws {
-    guard !isBroken else { throw broken }
-    guard let before else { preconditionFailure("there is no record to take back") }
-    takeBack(to: before.byteCount)
-    if isBroken { throw broken }
-    (chain, byteCount, self.before) = (before.chain, before.byteCount, nil)
-    // The record may be synced already, so its removal needs a sync too.
-    fileSync.noteRecords(1)
+    guard let last = before.take() else { preconditionFailure("there is no record to take back") }
+    takeBack(to: last)
+    if isBroken { try sync() }
   }
 
   /// Writes zeros from `end` on, the beginning of the record first. The file does not grow, so a full disk allows it.
-  private func takeBack(to end: Int) {
-    let start = LogFragment.start(behind: end)
-    do {
-      // A write that failed may have reached the sector behind the last one that is known.
-      let last = min(LogFragment.roundedUp(max(byteCount, start) + 1) + LogFragment.sectorBytes, try file.size())
+  private func takeBack(to end: End) {
+    let start = LogFragment.start(behind: end.byteCount)
+    // A write that failed may have reached the sector behind the last one that is known.
+    let reached: Int = LogFragment.roundedUp(max(byteCount, start) + 1) + LogFragment.sectorBytes
+    (chain, byteCount) = end
+    fileSync.takeBack(to: position) { () throws(HostError) in
+      let last = min(reached, try file.size())
       let commitEnd = min(start + Self.commitBytes, last)
       for (from, to) in [(start, commitEnd), (commitEnd, last)] where from < to {
         try file.write([UInt8](repeating: 0, count: to - from), at: from)
       }
-    } catch { failure = error }
+    }
   }
 
   /// Gives the disk back the zeros that are reserved after the records. The next record reserves new ones.
   /// - Throws: `.io`
-  package func trim() throws {
-    let end = LogFragment.roundedUp(byteCount)
-    try onDisk { if try file.size() > end { try file.truncate(to: end) } }
-  }
+  package func trim() throws { try onDisk { try fileSync.trim() } }
 
   /// Returns when all records have reached the disk.
-  /// - Throws: `.io`; then nothing can be added any more.
-  package func sync() throws {
-    guard fileSync.unsyncedCount > 0 else { return }
-    guard !isBroken else { throw broken }
-    do { try fileSync.sync() } catch { throw KernelError(error.naming(path, for: file.path)) }
-  }
-
-  private var broken: KernelError {
-    let reason: String = (failure ?? fileSync.failure)?.reason ?? ""
-    return KernelError(.io, "the file '\(path)' cannot be written any more, because an earlier write failed: \(reason)")
-  }
-}
-
-/// Takes the pages of a log that were read out of the resident memory, where they would count against its limit.
-func evict(_ contents: MappedFile, from start: inout Int, to end: Int) {
-  guard end - start >= 1 << 20, let base = contents.bytes.baseAddress else { return }
-  contents.evict(from: base + start, to: base + end)
-  start = end
+  /// - Throws: `.io`; the records stay in the log.
+  package func sync() throws { try onDisk { try fileSync.sync() } }
 }

@@ -4,22 +4,14 @@ import WeirHost
 ///
 /// A record that lies within one sector is not copied.
 package final class SharedLogCursor {
-  private let contents: MappedFile
   private var reader: LogReader
   /// The last record that had several fragments.
   private var joined = UnsafeMutableRawBufferPointer.allocate(byteCount: LogFragment.sectorBytes, alignment: 8)
-  private let path: String
-  /// The offset before which `nextPiece` has evicted the pages.
-  private var residentStart = 0
 
   /// Checks the log's identity. The owner checks the version of its format.
   /// - Throws: `HostError` when the file cannot be read, `.io` when it is another log.
   package init(_ path: String, on disk: any Disk, identity: UInt64) throws {
-    self.path = path
-    contents = try disk.map(path)
-    // The writer cuts unused zeros from the end of the file.
-    contents.watch()
-    reader = LogReader(contents.bytes, path)
+    reader = try LogReader(mapping: path, on: disk)
     reader.isShared = true
     let expected = withUnsafeBytes(of: identity.littleEndian, Array.init)
     guard let header = try reader.next(), header.kind == .header, header.bytes.suffix(8) == expected[...] else {
@@ -32,11 +24,7 @@ package final class SharedLogCursor {
   /// The position before the next record.
   package var position: LogPosition {
     get { reader.position }
-    set {
-      reader = LogReader(contents.bytes, path, from: newValue)
-      reader.isShared = true
-      residentStart = min(residentStart, reader.end)
-    }
+    set { reader.seek(to: newValue) }
   }
 
   /// The location of the next record, for errors.
@@ -65,7 +53,7 @@ package final class SharedLogCursor {
   /// `position` is valid only after the last piece of a record.
   /// - Throws: `.io` where the file is damaged.
   package func nextPiece() throws -> (bytes: UnsafeRawBufferPointer, isLast: Bool)? {
-    evict(contents, from: &residentStart, to: reader.end)
+    reader.evict()
     let start = LogFragment.start(behind: reader.end)
     guard let (fragment, piece) = try reader.fragment(at: start, reader.chain) else { return nil }
     let isLast: Bool = fragment.kind != .first && fragment.kind != .middle

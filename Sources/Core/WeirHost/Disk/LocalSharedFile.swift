@@ -8,6 +8,8 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
   // Unchecked: only the writing thread uses the window.
   private let file: LocalFile
   private var window = UnsafeMutableRawBufferPointer(start: nil, count: 0)
+  /// Notices a page of the window that the device or the file system refuses.
+  private var region: WatchedRegion?
   /// The offset in the file at which the window begins.
   private var windowStart = 0
   /// A write beyond this offset tells `DiskReserve` how much of the file is used.
@@ -37,10 +39,17 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
     if offset < windowStart || offset + bytes.count > windowStart + window.count {
       try moveWindow(to: offset, byteCount: bytes.count)
     }
-    guard DiskSnapshot.isOpen else { return store(source, count: bytes.count, at: offset) }
-    try DiskSnapshot.changing(keep: { $0.keepBytes(offset..<offset + bytes.count, of: file) }) {
+    if DiskSnapshot.isOpen {
+      try DiskSnapshot.changing(keep: { $0.keepBytes(offset..<offset + bytes.count, of: file) }) {
+        store(source, count: bytes.count, at: offset)
+      }
+    } else {
       store(source, count: bytes.count, at: offset)
     }
+    guard region?.hasLostBytes == true else { return }
+    unmap()
+    // A system call replaces a page that cannot be read, or else tells the reason.
+    try file.write(bytes, at: offset)
   }
 
   @inline(__always)
@@ -69,6 +78,7 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
     let region = mmap(nil, count, PROT_READ | PROT_WRITE, MAP_SHARED, file.descriptor, off_t(start))
     guard let region, region != MAP_FAILED else { throw .last("map", path) }
     (window, windowStart) = (UnsafeMutableRawBufferPointer(start: region, count: count), start)
+    self.region = WatchedRegion.watch(UnsafeRawBufferPointer(window))
   }
 
   /// Makes the file longer with zeros that are written. Writing to a hole of a full disk would end the process.
@@ -85,6 +95,7 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
   }
 
   private func unmap() {
+    region.take()?.endWatching()
     if let start = window.baseAddress { munmap(start, window.count) }
     window = UnsafeMutableRawBufferPointer(start: nil, count: 0)
   }

@@ -2,9 +2,8 @@ import CLibrary
 
 /// A file mapped into memory for as long as this object lives.
 ///
-/// When another process truncates the file, reading it kills this process (`SIGBUS`), unless `watch` was called. Weir
-/// replaces its own files by renaming and never truncates them. The mapping is private: writes to the memory do not
-/// change the file.
+/// When another process truncates the file, or the device fails, reading it kills this process (`SIGBUS`), unless
+/// `watch` was called. The mapping is private: writes to the memory do not change the file.
 package final class MappedFile: @unchecked Sendable {
   // `@unchecked`: the pointer is valid until deinit, and only a sole owner writes through it.
   private enum Owner { case mapping, allocation, nobody }
@@ -15,6 +14,8 @@ package final class MappedFile: @unchecked Sendable {
 
   /// Whether the file has become shorter since `watch`; zeros stand for the bytes that are lost.
   package var hasLostBytes: Bool { region?.hasLostBytes ?? false }
+  /// The offset of the first of those zeros; `Int.max` if there are none.
+  package var lostOffset: Int { region?.lostOffset ?? .max }
 
   /// Takes over a region that `mmap` gave.
   init(mapping: UnsafeMutableRawPointer, count: Int) {
@@ -70,7 +71,7 @@ package final class MappedFile: @unchecked Sendable {
     if first < last { madvise(UnsafeMutableRawPointer(mutating: base + first), last - first, MADV_DONTNEED) }
   }
 
-  /// Lets the file be read on when another process truncates it: for files that are not Weir's own.
+  /// Lets the file be read on when another process truncates it, or the device fails.
   /// - Precondition: no other thread uses this object yet.
   package func watch() {
     if owner == .mapping, region == nil { region = WatchedRegion.watch(bytes) }

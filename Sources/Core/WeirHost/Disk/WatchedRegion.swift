@@ -1,19 +1,20 @@
 import CLibrary
 import Synchronization
 
-/// The memory of a mapped file that another process may truncate while it is read.
+/// The memory of a mapped file that another process may truncate, or that the device may fail to deliver.
 ///
-/// Reading behind the new end of such a file raises `SIGBUS`, which ends the process. The handler puts zeros there and
-/// marks the region instead, and the reader reports the loss.
+/// Touching such a page raises `SIGBUS`, which ends the process. The handler puts zeros there and in all later pages,
+/// and marks the region instead. Its user reports the loss.
 final class WatchedRegion: Sendable {
   private let start = Atomic<UInt>(0)
   private let end = Atomic<UInt>(0)
-  private let lost = Atomic<Bool>(false)
+  private let lost = Atomic<Int>(.max)
   /// The region that was made before this one.
   private let next: WatchedRegion?
 
-  /// Whether the file has become shorter.
-  var hasLostBytes: Bool { lost.load(ordering: .acquiring) }
+  /// The offset from which zeros stand for the bytes of the file; `Int.max` if none are lost.
+  var lostOffset: Int { lost.load(ordering: .acquiring) }
+  var hasLostBytes: Bool { lostOffset != .max }
 
   private init(next: WatchedRegion?) { self.next = next }
 
@@ -33,7 +34,7 @@ final class WatchedRegion: Sendable {
       first.store(UInt(bitPattern: Unmanaged.passUnretained(region).toOpaque()), ordering: .releasing)
       return region
     }
-    region.lost.store(false, ordering: .relaxed)
+    region.lost.store(.max, ordering: .relaxed)
     region.end.store(UInt(bitPattern: bytes.baseAddress) + UInt(bytes.count), ordering: .relaxed)
     region.start.store(UInt(bitPattern: bytes.baseAddress), ordering: .releasing)
     return region
@@ -72,7 +73,7 @@ final class WatchedRegion: Sendable {
 
   /// - Returns: false when the system refuses the memory.
   private func replaceBytes(from page: UInt) -> Bool {
-    lost.store(true, ordering: .releasing)
+    lost.min(Int(page - start.load(ordering: .relaxed)), ordering: .releasing)
     let count = Int(end.load(ordering: .relaxed) - page)
     let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED
     return mmap(UnsafeMutableRawPointer(bitPattern: page), count, PROT_READ | PROT_WRITE, flags, -1, 0) != MAP_FAILED

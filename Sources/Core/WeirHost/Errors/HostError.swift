@@ -44,6 +44,10 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
 
   package static func readOnly(_ path: String) -> HostError { HostError("write", path: path, code: EROFS) }
 
+  package static func deviceFailure(_ operation: String, _ path: String, detail: String? = nil) -> HostError {
+    HostError(operation, path: path, code: EIO, detail: detail)
+  }
+
   /// The system's message for the code, such as `No such file or directory`.
   package var reason: String {
     if let detail { return detail }

@@ -95,6 +95,7 @@ final class SymbolFile {
       try disk.rename(temporary, to: path)
       try disk.syncDirectory(FilePath.parent(of: path))
     }
+    fresh.path = path
     log = fresh
     isStale = false
   }

@@ -20,8 +20,9 @@ final class SearchTopic: @unchecked Sendable {
   /// For each partition the contents of its file, and the snapshot among them.
   private var sizes: [SearchLogSize]
   private var snapshots: [Int: SearchLogSnapshot] = [:]
-  /// The error after which the open logs may not be the files of the directory. Then the topic takes no messages.
-  private var failure: (any Error)?
+  /// The partitions whose open logs may not be the files of the directory. The next write opens them again.
+  private var replaced: Set<Int> = []
+  private var isDiscarded: Bool = false
   /// The end marks that this process has found or written, by partition.
   private var marks: [Int: LogEndMark] = [:]
   private lazy var syncing: LogFlush = LogFlush { [weak self] in try self?.sync() }
@@ -156,8 +157,9 @@ final class SearchTopic: @unchecked Sendable {
   /// Adds all messages, or none. They outlive the process at once, and the machine after `sync`.
   func append(_ batch: SearchBatch) throws {
     try lock.withLock {
-      if let failure { throw SearchFailure("\(failure); restart havenask") }
-      let (ends, sizesBefore) = (logs.map(\.position), sizes)
+      guard !isDiscarded else { throw SearchFailure("the topic is deleted") }
+      try openReplacedLogs()
+      let (ends, sizesBefore) = (logs.map(\.savepoint), sizes)
       do {
         for (partition, records) in batch.records.enumerated() {
           for record in records {
@@ -167,16 +169,17 @@ final class SearchTopic: @unchecked Sendable {
         }
       } catch let failure {
         sizes = sizesBefore
-        do {
-          for (log, end) in zip(logs, ends) where log.position != end { try log.removeRecords(behind: end) }
-        } catch { throw KernelError.unknownOutcome(of: failure) }
+        let removals: [Result<Void, any Error>] = zip(logs, ends).map { log, end in
+          Result { try log.removeRecords(after: end) }
+        }
+        do { for removal in removals { try removal.get() } } catch { throw KernelError.unknownOutcome(of: failure) }
         throw failure
       }
     }
   }
 
   /// Keeps a sync in the background from writing an end mark while the directory is removed.
-  func discard() { lock.withLock { failure = SearchFailure("the topic is deleted") } }
+  func discard() { lock.withLock { isDiscarded = true } }
 
   /// Has the topic synced before the next acknowledgement, and else in the background.
   func syncSoon(by timer: SyncTimer) {
@@ -187,12 +190,16 @@ final class SearchTopic: @unchecked Sendable {
 
   /// Makes the messages so far durable, while reads and writes go on.
   func sync() throws {
-    let pending: [(Int, RecordLog, Int)] = lock.withLock { logs.indices.map { ($0, logs[$0], logs[$0].byteCount) } }
-    for (partition, log, byteCount) in pending {
-      try onDisk { try log.fileSync.sync() }
+    let pending: [(Int, FileSync, Int)] = try lock.withLock {
+      if !isDiscarded { try openReplacedLogs() }
+      return logs.indices.map { ($0, logs[$0].fileSync, logs[$0].byteCount) }
+    }
+    for (partition, file, byteCount) in pending {
+      try onDisk { try file.sync() }
       let end = LogEndMark(markPath(partition), byteCount: byteCount)
       lock.withLock {
-        guard failure == nil, log === logs[partition], !log.isBroken, end != marks[partition] else { return }
+        guard !isDiscarded, !replaced.contains(partition), file === logs[partition].fileSync, end != marks[partition]
+        else { return }
         end.write(on: disk)
         marks[partition] = end
       }
@@ -224,6 +231,8 @@ final class SearchTopic: @unchecked Sendable {
   func replaceLog(of partition: Int, by documents: SearchDocuments) throws {
     let draft = path(partition) + ".new"
     do {
+      // The old log stays if the rename fails.
+      try logs[partition].sync()
       try writeDraft(draft, of: partition, documents)
       if snapshots.isEmpty { try writeManifest(kind: Self.snapshotMark) }
       // The end mark is about the old log, and would call the new one cut.
@@ -236,14 +245,18 @@ final class SearchTopic: @unchecked Sendable {
       throw error
     }
     let isRenamed = Result { try disk.rename(draft, to: path(partition)) }
-    do {
-      try disk.syncDirectory(directory)
-      logs[partition] = try openLog(partition)
-    } catch {
-      failure = error
-      throw error
-    }
+    replaced.insert(partition)
+    try openReplacedLogs()
     try isRenamed.get()
+  }
+
+  private func openReplacedLogs() throws {
+    for partition in replaced.sorted() {
+      logs[partition].fileSync.close()
+      try onDisk { try disk.syncDirectory(directory) }
+      logs[partition] = try openLog(partition)
+      replaced.remove(partition)
+    }
   }
 
   private func writeDraft(_ path: String, of partition: Int, _ documents: SearchDocuments) throws {

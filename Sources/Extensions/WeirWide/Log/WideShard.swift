@@ -12,8 +12,6 @@ final class WideShard {
   private var isCurrent = false
   /// The last log file, from the first write on.
   private var log: SharedLog?
-  /// A failed sync, which may have lost records: no more writes are accepted.
-  private var failure: (any Error)?
   /// The end mark that this process has written last.
   private var mark: LogEndMark?
   private let cache = RowCache()
@@ -60,7 +58,7 @@ final class WideShard {
   func hasOvertaken(_ record: WriteBuilder) throws -> Bool { try files().lastTime / 1000 > record.now / 1000 }
 
   /// Appends a record, and sets its time: `earliest`, but later than that of the last record.
-  /// - Throws: `.io`; then nothing was appended.
+  /// - Throws: `.io`; then nothing was appended, unless the error says that the outcome is unknown.
   func append(_ record: inout [UInt8], earliest: Int64) throws {
     let log = try log ?? openLog()
     let time = max(earliest, known.lastTime + 1)
@@ -70,24 +68,27 @@ final class WideShard {
         try log.append(UnsafeRawBufferPointer(bytes))
       }
     } catch {
-      // The next write opens the file again, so it succeeds when the disk has room again.
-      (self.log, isCurrent) = (nil, false)
-      try? known.trim(log)
+      // Other files may need the room of the reserved zeros. The first error is the one to report.
+      try? log.trim()
       throw error
     }
     known.lastTime = time
   }
 
   private func openLog() throws -> SharedLog {
-    if let failure { throw failure }
     guard let time = try files().logTimes.last else { return try startFile() }
     try onDisk { try known.disk.makeDurableDirectories(known.directory) }
-    // Only the failure of this sync is final. After another error the next write tries again.
-    let file = try onDisk { try known.disk.open(known.path(.log, time), .existing) }
-    try syncing { try file.sync() }
-    let opened = try SharedLog.open(known.path(.log, time), on: known.disk, identity: UInt64(time)) { _, _ in }
+    let opened: SharedLog = try recoverLog(time)
     log = opened
     return opened
+  }
+
+  /// Opens the last file, and makes the records of earlier processes durable.
+  private func recoverLog(_ time: Int64) throws -> SharedLog {
+    let synced: Int = try onDisk { try LogEndMark.read(known.markPath, on: known.disk) }?.byteCount(ofFile: time) ?? 0
+    return try SharedLog.open(known.path(.log, time), on: known.disk, identity: UInt64(time), syncedBytes: synced) {
+      _, _ in
+    }
   }
 
   /// Whether the last log file has reached a size.
@@ -107,39 +108,27 @@ final class WideShard {
     return next
   }
 
-  private func syncing<Value>(_ body: () throws -> Value) throws -> Value {
-    do { return try onDisk(body) } catch let error as KernelError {
-      if error.cause != .diskFull, !error.isShortage { failure = error }
-      throw error
-    }
-  }
-
-  /// Makes all records durable, also those that an earlier process or a failed write has left unsynced.
+  /// Makes all records durable, also those that an earlier process has left unsynced.
   func sync() throws {
     if let log {
-      try syncing { try log.sync() }
+      try log.sync()
       return write(endMark(of: log))
     }
     guard !known.logTimes.isEmpty, let time = try files().logTimes.last else { return }
-    try syncing { try known.disk.sync([known.path(.log, time)]) }
+    try recoverLog(time).sync()
   }
 
-  var hasFailed: Bool { failure != nil }
+  var hasUnsyncedRecords: Bool { log?.fileSync.unsyncedCount ?? 0 > 0 }
 
   /// The file that the caller syncs without the table's lock, and the end of its records before that sync.
   typealias PendingSync = (file: FileSync, end: LogEndMark)
 
   /// - Returns: nil if no file is open. The records are then synced already.
-  func beginSync() throws -> PendingSync? {
-    if let failure { throw failure }
-    if let log { return (log.fileSync, endMark(of: log)) }
-    try sync()
-    return nil
-  }
+  func beginSync() -> PendingSync? { log.map { ($0.fileSync, endMark(of: $0)) } }
 
+  /// Called after a successful sync.
   /// - Returns: whether no record has been added meanwhile.
-  func endSync(_ pending: PendingSync, _ outcome: Result<Void, any Error>) throws -> Bool {
-    try syncing { try outcome.get() }
+  func endSync(_ pending: PendingSync) -> Bool {
     guard log?.fileSync === pending.file else { return false }
     write(pending.end)
     return pending.file.unsyncedCount == 0

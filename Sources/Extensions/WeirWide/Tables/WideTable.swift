@@ -253,9 +253,11 @@ final class WideTable: @unchecked Sendable {
 
   /// Makes the writes of this process durable; with `includesOlder` also those that a killed process has left.
   func sync(includesOlder: Bool = false) throws {
+    // Their records are written again.
+    if includesOlder { try WideStore.requireWritable(home) }
     try lock.withLock {
       let indices = includesOlder ? Array(shards.indices) : unsynced.sorted()
-      defer { unsynced = unsynced.filter { shards[$0].hasFailed } }
+      defer { unsynced = unsynced.filter { shards[$0].hasUnsyncedRecords } }
       try forEachShard(indices) { try $0.sync() }
     }
   }
@@ -265,9 +267,9 @@ final class WideTable: @unchecked Sendable {
     let results: [Result<Void, any Error>] = lock.withLock { unsynced.sorted() }.map { index in
       Result {
         let shard: WideShard = shards[index]
-        guard let pending = try lock.withLock({ isDropped ? nil : try shard.beginSync() }) else { return }
-        let outcome: Result<Void, any Error> = Result { try pending.file.sync() }
-        try lock.withLock { if try shard.endSync(pending, outcome) { unsynced.remove(index) } }
+        guard let pending = lock.withLock({ isDropped ? nil : shard.beginSync() }) else { return }
+        try onDisk { try pending.file.sync() }
+        lock.withLock { if shard.endSync(pending) { unsynced.remove(index) } }
       }
     }
     for result in results { try result.get() }

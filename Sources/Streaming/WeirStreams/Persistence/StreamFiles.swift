@@ -26,8 +26,9 @@ final class StreamFiles: @unchecked Sendable {
   /// Called without the lock when rows have been added. It is set before the table is shared.
   var didAppend: () -> Void = {}
 
-  /// Rows of one entry of the log, unless a write has so many that their entries would be too many.
-  private static let entryRows = 1 << 16
+  /// The limits of one entry of the log, which is written and read as a whole. A single row may have more bytes.
+  private static let entryRowsMax: Int = 1 << 16
+  private static let entryBytesMax: Int = 16 << 20
 
   /// Opens the files of a table, or makes them.
   /// - Parameters:
@@ -100,24 +101,43 @@ final class StreamFiles: @unchecked Sendable {
 
   var writtenPositions: WritePositions { monitor.withLock { positions.all } }
 
-  /// Adds rows behind the others.
-  /// - Parameter added: the positions that the rows bring. They make the write one entry, so that it is atomic.
-  /// - Throws: `.io`; then none was added.
+  /// Adds rows behind the others. A crash leaves all of them, or none.
+  /// - Parameter added: the positions that the rows bring. The last entry has them.
+  /// - Throws: `.io`; then none was added, unless the error says that the outcome is unknown.
   func append(_ block: MessageBlock, with added: WritePositions = WritePositions()) throws {
     try monitor.withLock {
       try dropOldEntries()
       if !added.isEmpty { try positions.prepare(log) }
-      let entryRows = max(StreamFiles.entryRows, block.rowCount / (added.isEmpty ? RecordLog.recordsMax : 1) + 1)
-      let entries = try stride(from: 0, to: block.rowCount, by: entryRows).map { first in
-        let count = min(entryRows, block.rowCount - first)
-        return (count, try encode(block.columns.map { $0.slice(first, count) }, added))
-      }
+      var byteCount: Int = 0
       // The index lists only synced rows, and needs one of each file to notice the loss of that file.
-      try log.append(entries, syncs: options.syncsWrites || log.isAtStartOfFile)
-      positions.add(added, byteCount: entries.reduce(0) { $0 + $1.1.count }, to: log)
+      try log.appendAtomically(count: block.rowCount, syncs: options.syncsWrites || log.isAtStartOfFile) { first in
+        let count: Int = Self.entryRowCount(of: block, from: first)
+        let isLast: Bool = first + count == block.rowCount
+        let bytes: [UInt8] = try encode(block.columns.map { $0.slice(first, count) }, isLast ? added : WritePositions())
+        byteCount += bytes.count
+        return (count, bytes)
+      }
+      positions.add(added, byteCount: byteCount, to: log)
       WrittenRows.persistedStreams.add(block.rowCount)
     }
     didAppend()
+  }
+
+  private static func entryRowCount(of block: MessageBlock, from first: Int) -> Int {
+    var count: Int = min(entryRowsMax, block.rowCount - first)
+    while count > 1, block.columns.reduce(0, { $0 + byteCount(of: $1, first..<first + count) }) > entryBytesMax {
+      count /= 2
+    }
+    return count
+  }
+
+  /// About the bytes of some rows before compression.
+  private static func byteCount(of column: Vector, _ rows: Range<Int>) -> Int {
+    if let lists = column as? ArrayVector {
+      return byteCount(of: lists.values, lists.offsets[rows.lowerBound]..<lists.offsets[rows.upperBound])
+    }
+    guard let strings = column as? StringVector else { return rows.count * column.storage.width }
+    return rows.reduce(0) { $0 + MemoryLayout<UInt64>.size + strings.bytes(at: $1).count }
   }
 
   /// The rows from an offset on: at least one, and no more than needed for `rowsWanted`.
@@ -153,7 +173,7 @@ final class StreamFiles: @unchecked Sendable {
 
   /// Returns when the written rows before an offset have reached the disk. Appends and reads go on meanwhile, and
   /// concurrent callers share a sync.
-  /// - Throws: `.io`; then nothing can be added any more.
+  /// - Throws: `.io`; the rows stay, and the next sync or append tries again.
   func sync(before offset: Int = .max) throws {
     let pending: (file: FileSync, end: Int)? = monitor.withLock {
       lock != nil && log.syncedOffset < min(offset, log.endOffset) ? (log.fileSync, log.endOffset) : nil
@@ -191,7 +211,12 @@ final class StreamFiles: @unchecked Sendable {
   }
 
   /// Lets another process, or another table, have the files.
-  func close() { monitor.withLock { lock = nil } }
+  func close() {
+    monitor.withLock {
+      log.fileSync.close()
+      lock = nil
+    }
+  }
 
   /// Removes the files.
   /// - Throws: `.io`; then some of them may be there, and no table.

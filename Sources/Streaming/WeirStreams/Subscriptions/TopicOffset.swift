@@ -34,6 +34,8 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
   /// The disk on which the name of the file has yet to be synced.
   private var unsyncedDisk: (any Disk)?
   private var writeCount: UInt64
+  /// After a failed sync, the next one takes the offset only if it is written again.
+  private var hasFailedSync: Bool = false
   /// The number in the file; -1 for none. It differs from `offset` after `cut`.
   private(set) var version: Int
   private(set) var offset: Int?
@@ -80,8 +82,11 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
 
   func sync() throws {
     guard !syncs else { return }
+    if hasFailedSync, writeCount > 0 { try store(version) }
+    hasFailedSync = true
     try onDisk {
       try file.sync()
+      hasFailedSync = false
       try unsyncedDisk?.makeDurableDirectories(FilePath.parent(of: file.path))
     }
     unsyncedDisk = nil

@@ -6,7 +6,6 @@ import WeirLog
 final class JournalSync: Sendable {
   private struct State {
     let file: FileSync
-    let path: String
     var isNameDurable: Bool
   }
 
@@ -15,7 +14,7 @@ final class JournalSync: Sendable {
 
   init(_ log: SharedLog, on disk: any Disk) {
     self.disk = disk
-    state = Mutex(State(file: log.fileSync, path: log.path, isNameDurable: true))
+    state = Mutex(State(file: log.fileSync, isNameDurable: true))
   }
 
   /// Whether the name of the file has reached the disk. Until then a power failure brings the file before it back.
@@ -23,7 +22,7 @@ final class JournalSync: Sendable {
 
   /// Called when a file has been given the name of the journal.
   func follow(_ log: SharedLog) {
-    state.withLock { $0 = State(file: log.fileSync, path: log.path, isNameDurable: false) }
+    state.withLock { $0 = State(file: log.fileSync, isNameDurable: false) }
   }
 
   func noteDurableName(of file: FileSync) { state.withLock { if $0.file === file { $0.isNameDurable = true } } }
@@ -31,9 +30,9 @@ final class JournalSync: Sendable {
   /// Returns when all records so far have reached the disk.
   func sync() throws {
     let present: State = state.withLock { $0 }
-    do { try present.file.sync() } catch { throw KernelError(error.naming(present.path, for: present.file.path)) }
+    try onDisk { try present.file.sync() }
     guard !present.isNameDurable else { return }
-    try onDisk { try disk.syncDirectory(FilePath.parent(of: present.path)) }
+    try onDisk { try disk.syncDirectory(FilePath.parent(of: present.file.path)) }
     noteDurableName(of: present.file)
   }
 }

@@ -167,8 +167,10 @@ final class SeriesJournal {
       if imageBytes == nil { throw cutImage(at: end) }
       try require(mark, end: end, of: number, in: directory)
     }
-    let log = try SharedLog.open(path, on: disk, identity: identity, version: reading.version, afterReading: check) {
-      bytes, place in
+    let log = try SharedLog.open(
+      path, on: disk, identity: identity, version: reading.version,
+      syncedBytes: mark?.byteCount(ofFile: Int64(number)) ?? 0, afterReading: check
+    ) { bytes, place in
       try reading.take(bytes, at: place, replay)
       imageBytes = reading.imageBytes
     }
@@ -347,7 +349,7 @@ final class SeriesJournal {
       return false
     }
     do { try log.removeLast() } catch {
-      // The log is broken now, so the next write replaces it by an image.
+      // The log is broken now, until its repair or an image removes the record.
     }
     _ = later?.popLast()
     if let record { appendOrQueue(record) }

@@ -204,7 +204,8 @@ extension SeriesSite {
   private func syncJournal() {
     lock.withLock {
       do { try journal?.sync() } catch {
-        // The next write replaces the file, or reports why it cannot.
+        // The next write replaces the file, or reports why it cannot. Until then the timer repeats the sync.
+        if let journal { syncTimer.add(journal.syncing) }
       }
     }
   }

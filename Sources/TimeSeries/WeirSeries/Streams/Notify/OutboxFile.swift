@@ -92,6 +92,7 @@ final class OutboxFile {
       }
       try disk.rename(draftPath, to: path)
       try disk.syncDirectory(FilePath.parent(of: path))
+      new.path = path
       log = new
       snapshotBytes = new.byteCount
     }
