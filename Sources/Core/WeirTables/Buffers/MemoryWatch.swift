@@ -144,7 +144,9 @@ package enum MemoryWatch {
     let used = SystemMemory.usedBytes
     let (isFirst, first) = step.firstExcessBytes.compareExchange(expected: 0, desired: used, ordering: .relaxed)
     let margin = min(MemoryLimit.bytes / 4, AddressSpace.spareBytes / 4, BufferPool.spareBytes / 2)
-    guard isFirst || used - first < margin || MemoryPressure.relieve(until: { !isShort() }) else { throw shortage }
+    // `awaitMemory` may have granted more than this margin.
+    guard isFirst || used - first < margin || !isShort(.large) || MemoryPressure.relieve(until: { !isShort() })
+    else { throw shortage }
   }
 
   /// Holds a step of a pipeline back while memory is short. Small allocations are not checked, so it could not wait
