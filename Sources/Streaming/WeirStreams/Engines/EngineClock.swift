@@ -122,7 +122,11 @@ final class EngineClock: @unchecked Sendable {
     do {
       task = try host.threads.start(name: "weir engines", stackBytes: sessionStackBytes) { [self] in
         EngineLock.cancellationOfClock.withValue(cancellation) {
-          while let alarm = nextDue() { cancellation.watching { shortageWait.covering { wake(alarm) } } }
+          while let alarm = nextDue() {
+            // A timer holds the lock of its engine, for which a script may wait, unless a graph feeds the engine.
+            let isPatient: Bool = (alarm.engine as? StreamEngine)?.pipelineNode.owner != nil
+            cancellation.watching { shortageWait.covering(isPatient: isPatient) { wake(alarm) } }
+          }
         }
       }
     } catch { throw KernelError(.io, "a thread for engines cannot be started: \(error)") }

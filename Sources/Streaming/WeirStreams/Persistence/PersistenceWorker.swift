@@ -30,7 +30,15 @@ final class WriteQueue: Sendable {
 
   /// As `add`, for rows that `append` appends to a table in place. The table keeps them until they are written.
   func add(to table: Table, by append: () throws -> AddedRows?) throws {
-    try ShortageWait.repeating { try worker.add(to: self, table, by: append) }
+    // The append has waited for memory itself. If it fails, it is too large, and no repetition would help.
+    var failure: (any Error)?
+    try ShortageWait.repeating {
+      try worker.add(to: self, table) {
+        do { return try append() } catch { failure = error }
+        return nil
+      }
+    }
+    if let failure { throw failure }
   }
 
   /// Waits until everything is written.

@@ -49,6 +49,8 @@ extension StreamHub {
         if let own, own.isReplaced || subscription.worker.waits(for: own) { break }
         // The checkpoint may be waiting for this task, or for another subscription of its worker.
         if subscription.pipelineNode.isHeld, StreamHub.isInsideNode { break }
+        // The writer may hold the memory for which the handler waits.
+        if overdueShortage?.kind == .memory { break }
         var deadline = Deadline.never
         if let origin = RowOrigin.current {
           if subscription.reader.awaitedOrigins.contains(where: origin.belongs) { break }
