@@ -153,6 +153,7 @@ package final class DeadLetters: @unchecked Sendable {
 
   /// Returns the columns of the entries for some rows.
   package func entries(for rows: TableSnapshot, of step: String, _ kind: Kind, reason: String) throws -> [Vector] {
+    if kind != .late { PipelineNode.current.value?.owner?.rounds.hasEntries.store(true, ordering: .relaxed) }
     // A result without columns has one entry.
     var texts: [String] = (0..<(rows.columns.first?.count ?? 1)).map { RowJSON.object($0, of: rows) }
     let origin: RowOrigin? = RowOrigin.current
@@ -175,7 +176,6 @@ package final class DeadLetters: @unchecked Sendable {
 
   /// In a pipeline, entries that the disk refuses wait like results, and hold the next checkpoint back.
   package func write(_ entries: [Vector]) throws {
-    PipelineNode.current.value?.owner?.rounds.hasEntries.store(true, ordering: .relaxed)
     guard entries.first?.count ?? 0 > 0, !isMuted.load(ordering: .relaxed) else { return }
     do {
       let table: EmbeddedValue = try tableForEntries()

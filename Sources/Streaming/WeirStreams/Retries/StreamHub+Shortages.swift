@@ -36,9 +36,7 @@ extension StreamHub {
   func holdProgress(after error: ScriptError, at node: PipelineNode, _ progress: SubscriptionProgress?) {
     guard error.kind == .memory || error.isShortage, node.owner?.rounds.hasEntries.load(ordering: .relaxed) != true
     else { return }
-    progress?.pause()
-    // The positions of later results would make a restart skip the missing ones.
-    progress?.journal.withLock { $0 }?.isDisabled.store(true, ordering: .relaxed)
+    progress?.holdUntilRestart()
     noteIncompleteBatch(error, at: node)
   }
 }

@@ -91,7 +91,13 @@ final class SubscriptionProgress: @unchecked Sendable {
     let receipt: Receipt = addReceipt()
     let outcome: Result<Void, any Error> = Result { try Receipt.current.withValue(receipt, body) }
     // The engines may have taken the rows of a call that fails, so a checkpoint passes them too.
-    if case .failure(let error) = outcome { isHandled = ScriptError(error, at: .none).kind != .interrupted }
+    if case .failure(let failure) = outcome {
+      let error: ScriptError = ScriptError(failure, at: .none)
+      isHandled = error.kind != .interrupted
+      // A pipeline holds its checkpoints back itself.
+      let isOfDisk: Bool = [.diskFull, .systemLimit, .deviceFailure].contains(error.cause)
+      if isOfDisk, node.owner == nil, !node.isMember.load(ordering: .relaxed) { holdUntilRestart() }
+    }
     if !followsCheckpoints, node.isMember.load(ordering: .relaxed) {
       // A member has no pipeline once its site has ended.
       isLeased.store(node.hub.monitor.withLock { node.pipeline.map { $0.lease != nil } ?? true }, ordering: .relaxed)
@@ -162,6 +168,13 @@ final class SubscriptionProgress: @unchecked Sendable {
       try store?.store(offset)
       noteStored(offset)
     }
+  }
+
+  /// Stores no further offset, so that a restart delivers a batch that has failed through no fault of its rows.
+  func holdUntilRestart() {
+    pause()
+    // The positions of later results would make a restart skip the missing ones.
+    journal.withLock { $0 }?.isDisabled.store(true, ordering: .relaxed)
   }
 
   /// Stores no offset of a batch until `resume`.
