@@ -148,6 +148,8 @@ package final class ServerResources: Sendable {
     // Work that waits for its client ends with the connection.
     for channel in state.withLock({ Array($0.connections.values) }) { channel.close(promise: nil) }
     guard workers.waitUntilIdle(until: end) else { return false }
+    // The shutdown starts Dispatch, which traps without a descriptor. The loops then end with the process.
+    guard (try? MultiThreadedEventLoopGroup.requireDescriptors()) != nil else { return true }
     return (try? loops.syncShutdownGracefully()) != nil
   }
 }
