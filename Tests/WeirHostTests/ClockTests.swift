@@ -16,12 +16,12 @@ import WeirHost
     ("Asia/Kolkata", -3_000_000_000, 19_270),
   ])
   func zonesKnowTheirOffset(name: String, seconds: Int, offset: Int) throws {
-    let zone = try #require(TimeZone.named(name, on: LocalDisk()))
+    let zone = try #require(try TimeZone.named(name, on: LocalDisk()))
     #expect(zone.offsetSeconds(atUTC: Int64(seconds)) == offset)
   }
 
   @Test func localTimeFindsItsWayBack() throws {
-    let berlin = try #require(TimeZone.named("Europe/Berlin", on: LocalDisk()))
+    let berlin = try #require(try TimeZone.named("Europe/Berlin", on: LocalDisk()))
     // 2018-07-01 and 2018-01-01, noon there.
     #expect(berlin.utcSeconds(ofLocal: 1_530_446_400) == 1_530_439_200)
     #expect(berlin.utcSeconds(ofLocal: 1_514_808_000) == 1_514_804_400)
@@ -32,8 +32,8 @@ import WeirHost
   }
 
   @Test(arguments: ["../passwd", "/etc/passwd", "Nowhere/Nothing", "", "zone.tab"])
-  func whatIsNoZoneIsRefused(name: String) {
-    #expect(TimeZone.named(name, on: LocalDisk()) == nil)
+  func whatIsNoZoneIsRefused(name: String) throws {
+    #expect(try TimeZone.named(name, on: LocalDisk()) == nil)
   }
 
   @Test func aSimulatedClockMovesWithThoseWhoSleep() {

@@ -131,7 +131,7 @@ final class Player {
     do { self.configuration = try Configuration(configuration, path: path) } catch { fatalError("\(error)") }
     var host = simulationSeed.map { Host.simulated(seed: $0, disk: LocalDisk()) } ?? .system
     if let zone {
-      guard let zone = TimeZone.named(zone, on: host.disk) else { fatalError("there is no zone \(zone)") }
+      guard let zone = try? TimeZone.named(zone, on: host.disk) else { fatalError("there is no zone \(zone)") }
       host.clock = ZonedClock(host.clock, in: zone)
     }
     self.host = host

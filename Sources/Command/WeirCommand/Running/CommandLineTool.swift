@@ -74,7 +74,7 @@ package struct CommandLineTool: Sendable {
     (site.home, site.isReadOnly) = (settings.home ?? HomeDirectory.path, settings.isReadOnly)
     if site.isInMemory { BrokenPipe.ignoreForSockets() }
     site.notify = { [notices] in notices.show($0) }
-    if let zone = SystemProcess.environment("TZ"), TimeZone.described(by: zone, on: LocalDisk()) == nil {
+    if let zone = SystemProcess.environment("TZ"), (try? TimeZone.described(by: zone, on: LocalDisk())) == nil {
       streams.report("weir: TZ=\(zone) is not a time zone that this machine knows, so local time is UTC")
     }
     site.configuration.failsOnWarnings = settings.failsOnWarnings

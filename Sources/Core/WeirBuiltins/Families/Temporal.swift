@@ -119,9 +119,9 @@ extension StandardCatalog {
   private static func zone(_ call: borrowing Call, _ index: Int) throws -> TimeZone {
     let name = try call.string(index)
     let disk = call.session.host.disk
-    if let zone = TimeZone.named(name, on: disk) { return zone }
+    if let zone = try TimeZone.named(name, on: disk) { return zone }
     // Every database of zones has this one.
-    let isDatabaseThere = TimeZone.named("Etc/UTC", on: disk) != nil
+    let isDatabaseThere = try TimeZone.named("Etc/UTC", on: disk) != nil
     throw call.invalid(
       index,
       "is not a known time zone: '\(name)'\(isDatabaseThere ? "" : "; this machine has none but UTC, the package tzdata brings them")"

@@ -109,28 +109,29 @@ extension TimeZone {
   private static let systemDatabasePath = "/usr/share/zoneinfo/"
 
   /// The zone with this name; nil when the database does not have it.
-  package static func named(_ name: String, on disk: any Disk) -> TimeZone? {
+  /// - Throws: `.io` while the process has no descriptor to read it.
+  package static func named(_ name: String, on disk: any Disk) throws -> TimeZone? {
     if name == "UTC" || name == "GMT" {
       return TimeZone(name: name, earliestOffset: 0, transitions: [], offsets: [], rule: nil)
     }
     // A name is not a path: it must not lead out of the database.
     guard !name.isEmpty, !name.hasPrefix("/"), !name.split(separator: "/").contains("..") else { return nil }
-    return read(databasePath + name, name: name, on: disk)
+    return try read(databasePath + name, name: name, on: disk)
   }
 
   /// The zone that the user has set: `TZ`, else the machine's, else UTC.
   static func local(on disk: any Disk) -> TimeZone {
-    if let setting = SystemProcess.environment("TZ") { return described(by: setting, on: disk) ?? .utc }
-    return read("/etc/localtime", name: machineZoneName(), on: disk) ?? .utc
+    if let setting = SystemProcess.environment("TZ") { return (try? described(by: setting, on: disk)) ?? .utc }
+    return (try? read("/etc/localtime", name: machineZoneName(), on: disk)) ?? .utc
   }
 
   /// The zone for a value of `TZ`: a name, the path of a zone file, or a rule such as `EST5EDT,M3.2.0,M11.1.0`. Nil for
   /// any other value.
-  package static func described(by setting: String, on disk: any Disk) -> TimeZone? {
+  package static func described(by setting: String, on disk: any Disk) throws -> TimeZone? {
     let text = setting.hasPrefix(":") ? String(setting.dropFirst()) : setting
     if text.isEmpty { return .utc }
-    if text.hasPrefix("/") { return read(text, name: text, on: disk) }
-    if let zone = named(text, on: disk) { return zone }
+    if text.hasPrefix("/") { return try read(text, name: text, on: disk) }
+    if let zone = try named(text, on: disk) { return zone }
     // Images without a zone database often set this name.
     if text == "Etc/UTC" { return .utc }
     // Daylight saving without dates has those of the United States, as in the C library.
@@ -139,8 +140,8 @@ extension TimeZone {
   }
 
   /// The zone whose `name` was stored; nil if this machine does not know it.
-  package static func stored(as name: String, on host: Host) -> TimeZone? {
-    name == host.clock.localZone.name ? host.clock.localZone : described(by: name, on: host.disk)
+  package static func stored(as name: String, on host: Host) throws -> TimeZone? {
+    name == host.clock.localZone.name ? host.clock.localZone : try described(by: name, on: host.disk)
   }
 
   /// `/etc/localtime` is a link into the database as a rule; what follows the directory is the name.
@@ -152,10 +153,12 @@ extension TimeZone {
       ?? "localtime"
   }
 
-  private static func read(_ path: String, name: String, on disk: any Disk) -> TimeZone? {
+  private static func read(_ path: String, name: String, on disk: any Disk) throws -> TimeZone? {
     // Remote sessions may use zones too.
     let disk = (disk as? GuardedDisk)?.base ?? disk
-    guard let bytes = try? disk.contents(of: path) else { return nil }
-    return TimeZone(name: name, zoneFile: bytes)
+    do { return TimeZone(name: name, zoneFile: try onDisk { try disk.contents(of: path) }) } catch {
+      if error.isShortage { throw error }
+      return nil
+    }
   }
 }

@@ -23,7 +23,7 @@ extension SessionContext {
   /// - Parameter settings: values of `TZ` for that zone. The first one counts that this machine knows.
   package func useClientZone(_ settings: [String]) throws {
     guard let first = settings.first, first != SystemProcess.environment("TZ") else { return }
-    clientZone = settings.compactMap { TimeZone.described(by: $0, on: host.disk) }.first
+    clientZone = try settings.compactMap { try TimeZone.described(by: $0, on: host.disk) }.first
     if clientZone == nil { throw KernelError.value("the time zone `\(first)` of the client is not known here") }
   }
 }

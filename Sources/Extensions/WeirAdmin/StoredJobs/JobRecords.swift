@@ -75,7 +75,7 @@ package struct JobHeader: Sendable {
     session.schemaCatalog = schemaCatalog
     session.zone.follow(SessionZone())
     if !zone.isEmpty {
-      guard let rules = TimeZone.stored(as: zone, on: session.site.host) else {
+      guard let rules = try TimeZone.stored(as: zone, on: session.site.host) else {
         throw KernelError(.io, "the time zone \(zone) is not known here")
       }
       session.zone.set(rules)

@@ -69,7 +69,7 @@ extension TimeZone {
       let seconds = zip(digits, [36_000, 3600, 600, 60, 10, 1]).reduce(0) { $0 + $1.0 * $1.1 }
       return .fixed(offsetSeconds: name.first == "-" ? -seconds : seconds)
     }
-    guard let zone = named(name, on: disk) else {
+    guard let zone = try named(name, on: disk) else {
       throw KernelError.value("the time zone '\(name)' is not known; is tzdata installed?")
     }
     return zone

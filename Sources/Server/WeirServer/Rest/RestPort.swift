@@ -62,9 +62,11 @@ final class RestPort: Sendable {
   /// The zone with a name; nil for an empty name.
   func zone(named name: String?) throws(ServerRefusal) -> TimeZone? {
     guard let name, !name.isEmpty else { return nil }
-    guard !name.utf8.contains(0), let zone = TimeZone.named(name, on: server.site.host.disk) else {
-      throw ServerRefusal(400, "there is no time zone `\(name.prefix(64))`")
+    let zone: TimeZone?
+    do { zone = name.utf8.contains(0) ? nil : try TimeZone.named(name, on: server.site.host.disk) } catch {
+      throw ServerRefusal(503, ScriptError(error, at: .none).text)
     }
+    guard let zone else { throw ServerRefusal(400, "there is no time zone `\(name.prefix(64))`") }
     return zone
   }
 

@@ -9,18 +9,20 @@ struct ForeignZone: Sendable {
   /// Whether the script has set the zone, and so knows it.
   let isSetByScript: Bool
 
-  static let utc: ForeignZone = ForeignZone("UTC")
-  static let unknown: ForeignZone = ForeignZone("SYSTEM")
+  static let utc: ForeignZone = ForeignZone(name: "UTC", rules: .utc, isSetByScript: false)
+  static let unknown: ForeignZone = ForeignZone(name: "SYSTEM", rules: nil, isSetByScript: false)
   /// The zone after MySQL's `set time_zone`, for which Weir does not ask.
-  static let setByScript: ForeignZone = ForeignZone("", isSetByScript: true)
+  static let setByScript: ForeignZone = ForeignZone(name: "", rules: nil, isSetByScript: true)
+}
 
+extension ForeignZone {
   /// - Parameter rule: a name or a rule of POSIX; by default `name`.
-  init(_ name: String, rule: String? = nil, isSetByScript: Bool = false) {
+  init(_ name: String, rule: String? = nil, isSetByScript: Bool = false) throws {
     self.name = name
     self.isSetByScript = isSetByScript
     // Paths and these words mean something only on the server's machine.
     let isPortable: Bool = !["SYSTEM", "localtime", ""].contains(name) && !"/:".contains(name.prefix(1))
-    rules = isPortable ? TimeZone.described(by: rule ?? name, on: Host.system.disk) : nil
+    rules = isPortable ? try TimeZone.described(by: rule ?? name, on: Host.system.disk) : nil
   }
 }
 
@@ -43,7 +45,7 @@ extension DatabaseLink {
     }
     // The system's zone has only an abbreviation, and GMT may be London in winter.
     if row[0] == "SYSTEM" { return row[1] == "UTC" ? .utc : .unknown }
-    guard let sign = row[0].first, "+-".contains(sign) else { return ForeignZone(row[0]) }
-    return ForeignZone(row[0], rule: "UTC" + (sign == "+" ? "-" : "+") + row[0].dropFirst())
+    guard let sign = row[0].first, "+-".contains(sign) else { return try ForeignZone(row[0]) }
+    return try ForeignZone(row[0], rule: "UTC" + (sign == "+" ? "-" : "+") + row[0].dropFirst())
   }
 }

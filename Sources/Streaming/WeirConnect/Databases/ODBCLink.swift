@@ -137,7 +137,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   func currentZone() throws -> ForeignZone {
     guard product == .postgresql else { return mysqlZone }
     let row: [String]? = try answer(to: "select setting, source from pg_settings where name = 'TimeZone'").first
-    return row.map { ForeignZone($0[0], isSetByScript: $0.last == "session") } ?? .unknown
+    return try row.map { try ForeignZone($0[0], isSetByScript: $0.last == "session") } ?? .unknown
   }
 
   func strings(of sql: String) throws -> [[String]] {

@@ -251,7 +251,7 @@ extension SeriesSite {
     guard let statement = parseUnit(source, options: options).unit.statements.first else {
       throw KernelError.value("the stored statement cannot be read: \(Secrets.masked(recorded.text))")
     }
-    guard let zone = TimeZone.stored(as: recorded.zone, on: session.host) else {
+    guard let zone = try TimeZone.stored(as: recorded.zone, on: session.host) else {
       throw KernelError(.io, "the time zone \(recorded.zone) of a statement in the journal is not known here")
     }
     session.zone.set(zone)

@@ -16,7 +16,7 @@ extension StatementRun {
       }
       name = seconds == 0 ? "UTC" : "Etc/GMT\(seconds > 0 ? "+" : "")\(seconds / 3600)"
     }
-    guard let zone = TimeZone.named(name, on: session.host.disk) else {
+    guard let zone = try TimeZone.named(name, on: session.host.disk) else {
       throw ScriptError(
         .value, "there is no time zone `\(written.text)`", at: written.span,
         hint: "write a name such as 'Asia/Shanghai', or an offset from 'UTC-14' to 'UTC+12'")
