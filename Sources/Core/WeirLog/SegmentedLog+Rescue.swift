@@ -61,13 +61,17 @@ extension SegmentedLog {
     var log: RecordLog?
     var waiting: [DamagedLogCopy.Remainder] = remainders.sorted { ($0.file, $0.offset) < ($1.file, $1.offset) }
 
-    func write(_ entry: Entry) throws {
+    // Whether the last entry is continued, and whether the index lacks its write.
+    var (isInWrite, isUnlisted) = (false, false)
+
+    func write(_ entry: Entry, isContinued: Bool = false) throws {
       let offset = written ?? entry.firstOffset
       if log == nil {
         log = try new.make(fileCount, startingAt: offset, now).log
         fileCount += 1
       }
-      try log?.append([SegmentFiles.record(firstOffset: offset, count: entry.count, entry.bytes)], syncs: false)
+      let record = SegmentFiles.record(firstOffset: offset, count: entry.count, entry.bytes, isContinued: isContinued)
+      try log?.append([record], syncs: false)
       written = offset + entry.count
     }
 
@@ -93,7 +97,10 @@ extension SegmentedLog {
         }
         guard rescue.isKeeping else { return }
         try writeRemainders(upTo: number, entry.firstOffset)
-        try write(entry)
+        // A write that the index lacks keeps its marks, so that opening cuts it off if its last entry is missing.
+        if !isInWrite { isUnlisted = entry.firstOffset > marks.last?.offset ?? -1 }
+        isInWrite = entry.isContinued
+        try write(entry, isContinued: entry.isContinued && isUnlisted)
         next = entry.endOffset
         passedGaps = rescue.gaps.count
       }
