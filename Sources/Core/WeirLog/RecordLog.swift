@@ -176,12 +176,13 @@ extension RecordLog {
   ///   - position: where reading begins; nil for the first record. There is a record behind it.
   ///   - limit: the records from this byte on are cut off.
   ///   - mark: the length that the log had at least.
-  ///   - syncedBytes: a length that is known to be synced, for a log without a mark.
+  ///   - syncedBytes: a length that is known to be synced, for a log without a mark. It is asked after the reading.
   ///   - record: called with each record in turn.
   /// - Throws: `.io` for a log that is missing or damaged, naming it and the place; what `record` throws.
   package static func open(
     _ path: String, on disk: any Disk, identity: UInt64, from position: LogPosition? = nil, upTo limit: Int = .max,
-    mark: LogEndMark? = nil, syncedBytes: Int = 0, _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
+    mark: LogEndMark? = nil, syncedBytes: @autoclosure () -> Int = 0,
+    _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws -> RecordLog {
     let file = try onDisk { try disk.open(path, .existing) }
     var reader = try onDisk { try LogReader(mapping: path, on: disk) }
@@ -189,7 +190,7 @@ extension RecordLog {
     try mark?.require(end: reader.place)
     let log = RecordLog(
       file, end: LogEnd(after: reader), endBefore: before.map(LogEnd.init(after:)),
-      tail: LogTail(after: reader, syncedBytes: mark?.byteCount ?? syncedBytes))
+      tail: LogTail(after: reader, syncedBytes: mark?.byteCount ?? syncedBytes()))
     try reader.requireRead(through: reader.end - 1)
     try onDisk { try log.fileSync.recover(through: file, hasRest: reader.hasRest) }
     return log

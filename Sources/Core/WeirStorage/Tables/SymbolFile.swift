@@ -40,7 +40,8 @@ final class SymbolFile {
   /// - Throws: `.io` when the file is missing or damaged, or has fewer than `count` strings.
   static func open(_ path: String, on disk: any Disk, identity: UInt64, count: Int) throws -> SymbolFile {
     let symbols = SymbolDictionary()
-    let log = try RecordLog.open(path, on: disk, identity: identity) {
+    // The symbols that a manifest counts were synced before it.
+    let log = try RecordLog.open(path, on: disk, identity: identity, syncedBytes: symbols.count <= count ? .max : 0) {
       try SymbolStrings.decode($0, at: $1, into: symbols)
     }
     guard symbols.count >= count else {

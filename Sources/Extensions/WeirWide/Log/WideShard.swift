@@ -114,8 +114,9 @@ final class WideShard {
       try log.sync()
       return write(endMark(of: log))
     }
-    guard !known.logTimes.isEmpty, let time = try files().logTimes.last else { return }
-    try recoverLog(time).sync()
+    guard !known.logTimes.isEmpty, try !files().logTimes.isEmpty else { return }
+    _ = try openLog()
+    try sync()
   }
 
   var hasUnsyncedRecords: Bool { log?.fileSync.unsyncedCount ?? 0 > 0 }
