@@ -99,7 +99,10 @@ package final class SearchStore {
 
   /// Syncs the topics and closes their files.
   func closeTopics() throws {
-    defer { openTopics = [:] }
+    defer {
+      for topic in openTopics.values { topic.close() }
+      openTopics = [:]
+    }
     for topic in openTopics.values { try topic.sync() }
   }
 

@@ -277,4 +277,7 @@ final class SearchTopic: @unchecked Sendable {
     if count > 0 { try flush() }
     try log.sync()
   }
+
+  /// Ends the repairs of its logs, which would otherwise cut off the records of the next owner of the files.
+  func close() { lock.withLock { for log in logs { log.fileSync.close() } } }
 }
