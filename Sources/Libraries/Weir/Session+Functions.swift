@@ -51,7 +51,8 @@ extension Session {
   package func call(_ function: Function, _ arguments: [Value]) throws -> Value {
     let slab = ArgumentSlab(count: arguments.count)
     for (index, argument) in arguments.enumerated() { slab[index] = try argument.local(in: context).argument() }
-    return Value(try context.callFromOutside(function, slab.cells, count: slab.count).deepCopy(), from: context)
+    let result: Cell = function.answer(try context.callFromOutside(function, slab.cells, count: slab.count))
+    return try RetainedRowScope.run { Value(try result.deepCopy(), from: context) }
   }
 }
 

@@ -37,7 +37,7 @@ extension ColumnOrigin {
   /// The origins of a value that leaves a session without a time-series query; nil if it needs none.
   static func ofTimes(in value: borrowing Cell, _ zone: SessionZone) -> [ColumnOrigin?]? {
     guard let origin = ofTimes(in: zone) else { return nil }
-    let types: [ElementType] = value.table?.snapshot.columns.map(\.type) ?? [value.elementType]
+    let types: [ElementType] = value.table?.memorySnapshot.columns.map(\.type) ?? [value.elementType]
     return types.contains(where: \.hasDate) ? types.map { $0.hasDate ? origin : nil } : nil
   }
 }

@@ -1,6 +1,7 @@
 import CWeir
 import Weir
 import WeirHost
+import WeirTables
 
 /// A failure as `weir_error`.
 final class ForeignError: @unchecked Sendable {
@@ -46,7 +47,7 @@ final class ForeignError: @unchecked Sendable {
   /// - Returns: 0 for success.
   static func status(_ session: ForeignSession? = nil, _ body: () throws -> Void) -> Int32 {
     do {
-      try body()
+      try RetainedRowScope.run(keepsRows: false, body)
       return 0
     } catch {
       let failure = ForeignError(error)

@@ -233,3 +233,13 @@ def test_html_escapes_and_shortens(s):
     assert "<script>" not in page and "<b>" not in page
     assert all(part in page for part in ("&lt;script&gt;&amp;", "100 rows", "STRING", "row9.", "row90.", "row99."))
     assert "row10." not in page and "row89." not in page
+
+
+def test_a_persisted_stream_table_has_its_rows_on_disk(tmp_path):
+    with weir.connect(tmp_path) as session:
+        session.run("enableTableShareAndPersistence(streamTable(1:0, [`id], [INT]), `ticks)")
+        for first, end in [(0, 100_000), (100_000, 100_010)]:
+            session.append("ticks", pa.table({"id": pa.array(range(first, end), pa.int32())}))
+        tables = [session["ticks"], session.run("ticks"), session.run("(ticks, 1)")[0]]
+        assert [len(table) for table in tables] == [100_010] * 3
+        assert session.run("ticks.append!(ticks[0:1])") is None

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from conftest import BINARY
+from sampling import sampled
 
 TOPICS = Path(__file__).parents[3] / "Sources/Libraries/CWeir/Topics"
 COMPUTING = [
@@ -101,6 +102,40 @@ def test_key_columns_pass_unchanged(tmp_path):
     found = verdicts(tmp_path, KEYS, calls() + operators)
     # These pass each row to the function, as a dictionary.
     assert having("wrong", found) == ["each(cumsum, x)", "peach(cumsum, x)"]
+    assert len(having("right", found)) > 200 and all(found[text] == "right" for text in operators)
+
+
+# Half of the rows of `kept` are only on disk. A failure is a result too.
+RETAINED = """enableTableShareAndPersistence(streamTable(1:0, `id`v, [INT, DOUBLE]), `kept)
+go
+for (id in (0..99999, 100000..100009)) kept.tableInsert(id, id % 7)
+share streamTable(select * from kept) as plain
+go
+def outcome(f, rows) { try { return (true, f(rows)) } catch (error) { return (false, error[1]) } }
+def judge(f, text) {
+  expected = outcome(f, plain)
+  return iif(eqObj(outcome(f, kept), expected), iif(expected[0], "right", "refused"), "wrong")
+}"""
+# These are random, take long, share the table, or return metacode that holds the table itself.
+UNLIKE = re.compile(r"rand.*|share|cj|p?cross|lowerBound|sql.*")
+
+
+def calls_with_tables() -> list[str]:
+    """Calls with the table as data or as a table, also within a tuple and a dictionary."""
+    found = calls()
+    for name, parameters in signatures(["construction", "tables", "joins"]):
+        required = [parameter for parameter in parameters if not parameter.startswith("[")]
+        words = ["`id" if re.search("(?i)col", word) else "1" if word == "count" else "x" for word in required]
+        found.append(f"{name}({', '.join(words or ['x'])})")
+    nested = [re.sub(r"\bx\b", value, text, count=1) for text in found for value in ("[x, x]", "{a: x}")]
+    return [text for text in found + nested if not UNLIKE.fullmatch(text.split("(")[0])]
+
+
+@pytest.mark.optimised
+def test_rows_on_disk_are_rows_of_their_table(tmp_path):
+    operators = ["x * 2", "1 - x", "x + x", "-x", "!x", "x > 3", "x$DOUBLE", "x[`v]", "x[5]", "x[3:70000]", "x[[1, 2]]"]
+    found = verdicts(tmp_path, RETAINED, sampled(calls_with_tables(), 4) + operators)
+    assert having("wrong", found) == []
     assert len(having("right", found)) > 200 and all(found[text] == "right" for text in operators)
 
 

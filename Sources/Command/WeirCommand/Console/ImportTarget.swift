@@ -115,7 +115,7 @@ struct ImportTarget {
   private func existingColumns() throws -> TableSnapshot {
     let table: Cell = try value(of: handle)
     if let writer = table.object as? SeriesWriter { return try writer.columnShape() }
-    guard let shape = try table.segmentedTable?.partitions().shape ?? table.table?.snapshot else {
+    guard let shape = try table.segmentedTable?.partitions().shape ?? table.table?.memorySnapshot else {
       throw KernelError.type("\(handle) is not a table")
     }
     return shape

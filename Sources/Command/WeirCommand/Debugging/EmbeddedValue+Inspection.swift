@@ -14,9 +14,9 @@ extension EmbeddedValue {
   }
 
   private func summary(showsMembers: Bool) -> String {
-    if let table = cell.table?.snapshot {
+    if let table = cell.table {
       let rows = "\(table.rowCount) \(table.rowCount == 1 ? "row" : "rows")"
-      return "table of \(rows) (\(table.names.joined(separator: ", ")))"
+      return "table of \(rows) (\(table.columnNames.joined(separator: ", ")))"
     }
     if let matrix = cell.matrix { return "\(typeName) of \(matrix.rows) x \(matrix.columns)" }
     switch cell.heapKind {
@@ -55,7 +55,7 @@ extension EmbeddedValue {
   private var elements: Vector? { cell.vector ?? cell.set?.elements ?? cell.pair?.elements }
 
   var memberCount: Int {
-    if let table = cell.table { return table.snapshot.names.count }
+    if let table = cell.table { return table.columnNames.count }
     if let instance = cell.instance { return instance.fieldNames.count }
     return cell.dictionary?.count ?? cell.matrix?.columns ?? elements?.count ?? 0
   }

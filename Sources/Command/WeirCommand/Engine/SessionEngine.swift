@@ -236,7 +236,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
 
   func showRows(of name: String, from offset: Int?, into output: any UnitOutput) throws -> Int {
     if let table = session.globals.value(name)?.table ?? session.shared.value(name)?.table {
-      return try show(table.snapshot, from: offset, into: output)
+      return try show(table.memorySnapshot, from: offset, into: output)
     }
     guard let series = session.timeSeries, let table = QualifiedName(text: name),
       let feed = try series.feed(name, false, inUTC: false, in: session)

@@ -98,10 +98,7 @@ struct SessionInspection: Inspection {
   }
 
   private static func size(_ value: borrowing Cell) -> String {
-    if let table = value.table {
-      let snapshot = table.snapshot
-      return "\(snapshot.rowCount) x \(snapshot.columns.count)"
-    }
+    if let table = value.table { return "\(table.rowCount) x \(table.columnNames.count)" }
     if let matrix = value.matrix { return "\(matrix.rows) x \(matrix.columns)" }
     if let vector = value.vector { return "\(vector.count)" }
     if let set = value.set { return "\(set.elements.count)" }
@@ -170,7 +167,7 @@ struct SessionInspection: Inspection {
   /// Nil if the value is no table.
   private static func entry(_ name: String, _ value: borrowing Cell) -> TableEntry? {
     if let table = value.table {
-      return entry(name, table.kind.rawValue, table.snapshot, rowCount: table.snapshot.rowCount)
+      return entry(name, table.kind.rawValue, table.memorySnapshot, rowCount: table.rowCount)
     }
     guard let segmented = value.segmentedTable else { return nil }
     // A table of a dropped database shows no rows here; reading it is an error.

@@ -25,7 +25,7 @@ struct RowsOfText {
     isNumeric = columns.vectors.map {
       $0.storage != .array && ($0.type.isNumeric || $0.type.isDecimal) && $0.type != .bool
     }
-    let isSeries = value.table?.snapshot.isTimeSeries == true && view.showsSeriesCells
+    let isSeries = value.table?.memorySnapshot.isTimeSeries == true && view.showsSeriesCells
     let showsNulls = view.showsTypes && view.mode != .markdown && value.table != nil
     if showsNulls { types = columns.vectors.map(ConsoleDisplay.typeName) }
     rows = try (0..<shown.indices.count).mapRows { place in

@@ -111,7 +111,7 @@ package struct ValueView: Sendable {
   /// The size of a table or matrix whose text lacks rows and does not tell how many; nil for other values.
   package func omittedRows(of value: borrowing Cell) -> String? {
     guard mode == .console, sizeNote == nil, case .most(let most) = rows,
-      let count = value.table?.snapshot.rowCount ?? value.matrix?.rows, count > most
+      let count = value.table?.rowCount ?? value.matrix?.rows, count > most
     else { return nil }
     return "\(most) of \(count) rows are shown"
   }

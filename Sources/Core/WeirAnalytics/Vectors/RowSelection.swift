@@ -7,7 +7,7 @@ package enum RowSelection {
     switch value.heapKind {
     case .vector: value.vector?.count ?? 0
     case .matrix: value.matrix?.rows ?? 0
-    case .table: value.table?.snapshot.rowCount ?? 0
+    case .table: value.table.map { $0.retainsRows ? $0.rowCount : $0.snapshot.rowCount } ?? 0
     case .pair: 2
     default: 1
     }
@@ -50,8 +50,12 @@ package enum RowSelection {
   package static func slice(_ value: borrowing Cell, _ start: Int, _ count: Int) throws -> Cell {
     if let vector = value.vector { return .vector(vector.slice(start, count)) }
     if let table = value.table {
+      if let all = try table.retainedRows() { return .table(Table(try all.rows(start..<start + count))) }
       let snapshot = table.snapshot
-      return .table(try Table(names: snapshot.names, columns: snapshot.columns.map { $0.slice(start, count) }))
+      // A stream table may have dropped rows since the caller counted them.
+      let rows = (start..<start + count).clamped(to: 0..<snapshot.rowCount)
+      let columns = snapshot.columns.map { $0.slice(rows.lowerBound, rows.count) }
+      return .table(try Table(names: snapshot.names, columns: columns))
     }
     return try rows(value, Array(start..<(start + count)))
   }

@@ -104,13 +104,11 @@ enum Mutation {
       return call[0].copy()
     }
     if call[0].heapKind != .vector { try call.checkColumnOrder(of: 1, into: call[0]) }
-    if let spilled = call[1].spilledResult {
-      if let table = call[0].databaseTable {
-        _ = try spilled.append(to: table)
-        return call[0].copy()
-      }
-      call.arguments[1] = .table(try spilled.table())
+    if let table = call[0].databaseTable, let parts = try call[1].tableParts() {
+      _ = try parts.append(to: table, in: call.session)
+      return call[0].copy()
     }
+    if let spilled = call[1].spilledResult { call.arguments[1] = .table(try spilled.table()) }
     switch call[0].heapKind {
     case .vector: try appendNamed(call, to: call[0].unsafeObject(as: Vector.self))
     case .table: try appendRows(call, to: call[0].unsafeObject(as: Table.self))

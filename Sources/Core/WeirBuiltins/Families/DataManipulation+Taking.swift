@@ -103,6 +103,7 @@ enum Selecting {
 
   /// One row of a table by column name; nulls when there is no such row.
   static func rowDictionary(_ table: Table, _ row: Int) throws -> DictionaryObject {
+    if let all = try table.retainedRows() { return try rowDictionary(Table(try all.rows(row..<row + 1)), 0) }
     let snapshot = table.snapshot
     let values = AnyVector(capacity: snapshot.columns.count)
     for column in snapshot.columns {

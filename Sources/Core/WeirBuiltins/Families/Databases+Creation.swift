@@ -166,7 +166,7 @@ enum DatabaseCreation {
   private static func make(
     _ call: borrowing Call, _ database: Database, _ columns: [String], sort: Int, encryption: Int
   ) throws -> Cell {
-    let template = try model(call).snapshot
+    let template = try model(call).memorySnapshot
     let name = try call.string(2)
     var options = StoredTableOptions()
     options.encryptMode = try call.string(encryption, default: options.encryptMode)

@@ -11,7 +11,7 @@ extension StandardCatalog {
     Builtin(
       "saveTable(dbHandle, table, [tableName], [append=false], [compression=false])", wantsArgumentNames: true
     ) { call in
-      let rows = try call.table(1).snapshot
+      let rows = try call.table(1).snapshotForQuery()
       guard let name = call.has(2) && !call[2].isVoid ? try call.string(2) : call.argumentName(1) else {
         throw KernelError.arguments("saveTable: `tableName` is needed for a table without a name")
       }
@@ -28,11 +28,11 @@ extension StandardCatalog {
     },
     Builtin("savePartition(dbHandle, table, tableName, [compression=true])") { call in
       let database = try DatabasePaths.database(call, 0)
-      let rows = try call.table(1).snapshot
+      let rows = try call.table(1)
       _ = try call.bool(3, default: true)
       let table = try call.session.databases.table(try call.string(2), in: database)
-      try call.session.checkColumnOrder(rows.names, into: table, at: call.span)
-      try table.append(rows.columns)
+      try call.session.checkColumnOrder(rows.columnNames, into: table, at: call.span)
+      _ = try rows.retainedRows()?.append(to: table, in: call.session) ?? table.append(rows.columns)
       return .missing
     },
     Builtin("saveDatabase(dbHandle)") { call in

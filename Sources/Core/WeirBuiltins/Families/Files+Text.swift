@@ -29,8 +29,8 @@ extension StandardCatalog {
         + "[isoTimes=false], [sqlValues=false])"
     ) { call in
       try naming(call.name) {
-        let spilled = call[0].spilledResult
-        let (names, columns) = try spilled.map { ($0.names, []) } ?? TextArguments.columns(ofObject: call)
+        let parts = try call[0].tableParts()
+        let (names, columns) = try parts.map { ($0.names, []) } ?? TextArguments.columns(ofObject: call)
         let isSpreadsheet = try call.bool(6, default: false)
         var format = try TextFormat(delimiter: try call.string(2, default: ","))
         format.hasISOTimes = try call.bool(7, default: false)
@@ -39,7 +39,7 @@ extension StandardCatalog {
         }
         var writer = TextWriter(
           format, escapesFormulas: isSpreadsheet,
-          keepsStringsExact: spilled?.isTimeSeries ?? (call[0].table?.snapshot.isTimeSeries == true),
+          keepsStringsExact: parts?.isTimeSeries ?? (call[0].table?.snapshot.isTimeSeries == true),
           threads: call.session.host.threads)
         let bom = try call.string(5, default: "")
         guard bom.isEmpty || bom.lowercased() == "utf-8" else { throw call.invalid(5, "must be \"UTF-8\" or left out") }
@@ -53,8 +53,8 @@ extension StandardCatalog {
           names: try call.bool(4, default: true) ? names : nil, to: file.path, on: file.disk,
           isAppending: try call.bool(3, default: false), byteOrderMark: isSpreadsheet || !bom.isEmpty
         ) { take in
-          guard let spilled else { return try take(try columns.map(flat)) }
-          try spilled.forEachPart { try take(try $0.map(flat)) }
+          guard let parts else { return try take(try columns.map(flat)) }
+          try parts.forEachPart { try take(try $0.map(flat)) }
         }
         return .missing
       }

@@ -152,9 +152,8 @@ private enum Shape {
 
   static func of(_ value: borrowing Cell) throws -> (rows: Int, columns: Int) {
     if let matrix = value.matrix { return (matrix.rows, matrix.columns) }
-    if let snapshot = try value.table?.unnotedSnapshot ?? value.readableRows() {
-      return (snapshot.rowCount, snapshot.names.count)
-    }
+    if let table = value.table { return (table.rowCount, table.columnNames.count) }
+    if let snapshot = try value.readableRows() { return (snapshot.rowCount, snapshot.names.count) }
     if let table = value.segmentedTable {
       return (try table.partitions().counted().rowCount, try table.columnShape().names.count)
     }

@@ -23,7 +23,7 @@ extension StandardCatalog {
     Builtin("getStreamTableTimestamp(streamTable)") { call in
       let table = try call.table(0)
       guard table.kind.isStream else { throw call.expected(0, "a stream table") }
-      return .string(table.snapshot.stampedColumn ?? "")
+      return .string(table.memorySnapshot.stampedColumn ?? "")
     },
     Builtin(
       "mvccTable([X], [colNames], [colTypes], [path], [tableName], [defaultValues|defaultValue], [allowNull], args...)",

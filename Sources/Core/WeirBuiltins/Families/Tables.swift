@@ -191,11 +191,11 @@ extension StandardCatalog {
   private static func insert(_ call: borrowing Call, into target: borrowing Cell) throws -> Int {
     guard let table = target.rowTarget else { throw call.expected(0, "a table") }
     if call.count == 2 { try call.checkColumnOrder(of: 1, into: target) }
-    if let spilled = call[1].spilledResult {
-      if table.segmented != nil { return try spilled.append(to: table) }
-      call.arguments[1] = .table(try spilled.table())
+    if let segmented = table.segmented {
+      return try call[1].tableParts()?.append(to: table, in: call.session)
+        ?? segmented.append(try call.table(1).snapshot.columns)
     }
-    if let segmented = table.segmented { return try segmented.append(try call.table(1).snapshot.columns) }
+    if let spilled = call[1].spilledResult { call.arguments[1] = .table(try spilled.table()) }
     guard call.has(1) else { throw KernelError.arguments("tableInsert: rows are expected") }
     if call.count == 2 {
       if let other = call[1].table { return try table.appendRows(of: other.snapshot) }

@@ -39,6 +39,15 @@ package enum StopFlag {
     return false
   }
 
+  private nonisolated(unsafe) static let raised: Flag = {
+    let flag = Flag.allocate(capacity: 1)
+    flag.initialize(to: Atomic(true))
+    return flag
+  }()
+
+  /// Asks this task to stop until its innermost `watching` ends. The flag that it has watched is not raised.
+  package static func raiseUntilEndOfWatch() { TaskContext.current.pointee.stopFlag = raised }
+
   /// Runs `body` with `flag` as the stop flag of this task.
   package static func watching<Value: ~Copyable>(_ flag: Flag?, _ body: () throws -> Value) rethrows -> Value {
     let context = TaskContext.current

@@ -58,7 +58,7 @@ struct DayMatches {
       else { return false }
       let value: Cell = try TrialRun.silently { try query.evaluate(bound) }
       let members: Vector? = try value.tuple.map { try ResultAssembly.collapsed($0) }
-      return ((members ?? value.table?.snapshot.columns.first)?.type ?? value.elementType) == .date
+      return ((members ?? value.table?.memorySnapshot.columns.first)?.type ?? value.elementType) == .date
     } ?? false
   }
 

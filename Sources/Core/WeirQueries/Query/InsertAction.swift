@@ -59,7 +59,9 @@ final class InsertAction: Action {
       let value = try query.eval(frame)
       try checkOrder(of: value, table, frame)
       frame.willStore(at: span)
-      if let spilled = value.spilledResult { return try spilled.append(to: table) { try prepared($0, table) } }
+      if let parts = try value.tableParts() {
+        return try parts.append(to: table, in: frame.session) { try prepared($0, table) }
+      }
       return try insert(try QuerySource.snapshot(value, at: query.span).columns, table)
     }
     if values.count > 1 {
@@ -174,7 +176,7 @@ final class InsertAction: Action {
     if group.count == 1, group[0] != nil {
       let value = try member(0, 0, targets, frame)
       try checkOrder(of: value, table, frame)
-      if let table = value.table { return AnyVector(vectors: table.snapshot.columns) }
+      if let table = value.table { return AnyVector(vectors: try table.snapshotForQuery().columns) }
       if let tuple = value.tuple { return tuple }
       let one = AnyVector(capacity: 1)
       one.push(value)

@@ -11,7 +11,7 @@ package enum JSONDisplay {
 
   /// The JSON text of a value, for callers that cannot throw. If it cannot be written, a string gives the reason.
   package static func valueOrReason(_ value: borrowing Cell) -> String {
-    do { return try JSONDisplay.value(value) } catch {
+    do { return try RetainedRowScope.run { try JSONDisplay.value(value) } } catch {
       var writer = JSONWriter()
       scalar(.string("<\(error)>"), to: &writer)
       return writer.text

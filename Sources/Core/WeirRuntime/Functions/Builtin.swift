@@ -479,6 +479,7 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   let operation: BinaryOperation?
   /// The declaration keeps it, so that a call counts no reference.
   let scalarForm: Unmanaged<ScalarForm>?
+  private let changesFirstArgument: Bool
 
   package init(_ declaration: Builtin) {
     self.declaration = declaration
@@ -486,9 +487,9 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
     body = Callers.guardedBody(of: declaration)
     operation = declaration.operation
     scalarForm = declaration.scalarForm.map { .passUnretained($0) }
-    super.init(
-      name: declaration.name, parameters: SignatureParser.parse(declaration.signature),
-      isAggregate: declaration.isAggregate)
+    let parameters: FunctionParameters = SignatureParser.parse(declaration.signature)
+    changesFirstArgument = parameters.list.first?.isMutable == true
+    super.init(name: declaration.name, parameters: parameters, isAggregate: declaration.isAggregate)
   }
 
   package override func invoke(_ call: borrowing Call) throws -> Cell {
@@ -498,6 +499,17 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
       return result
     }
     if AccessGate.isActive { try requireReadableTables(in: call) }
+    if call.mayReadRetainedRows(changingFirst: changesFirstArgument) { return try evaluateInScope(call) }
+    return try evaluateRecording(call)
+  }
+
+  @inline(never)
+  private func evaluateInScope(_ call: borrowing Call) throws -> Cell {
+    try RetainedRowScope.run { try evaluateRecording(call) }
+  }
+
+  @inline(__always)
+  private func evaluateRecording(_ call: borrowing Call) throws -> Cell {
     if call.state.pointee.recordsReads, let result = try call.recordingReads(by: self, evaluateWhole) { return result }
     return try evaluateWhole(call)
   }

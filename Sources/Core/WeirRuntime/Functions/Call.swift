@@ -103,6 +103,20 @@ package struct Call: ~Copyable {
   }()
 }
 
+extension Call {
+  /// Whether the call needs a `RetainedRowScope`, because an argument is or may hold a table with rows on disk.
+  /// - Parameter changingFirst: whether the call changes its first argument. It then reads only further tables.
+  @inline(__always)
+  func mayReadRetainedRows(changingFirst: Bool = false) -> Bool {
+    guard RetainedRowScope.isInUse else { return false }
+    for index in 0..<count where arguments[index].isHeap && (index > 0 || !changingFirst) {
+      if arguments[index].table?.retainsRows == true { return true }
+      if !changingFirst, arguments[index].tuple != nil || arguments[index].heapKind == .dictionary { return true }
+    }
+    return false
+  }
+}
+
 // MARK: Typed arguments
 
 extension Call {

@@ -40,6 +40,13 @@ package class Function: HeapObject, @unchecked Sendable {
     preconditionFailure("invoke is not overridden in \(type(of: self))")
   }
 
+  /// The result of a call for a client or a host program. `append!` returns its table, but not one with rows on disk,
+  /// because each append would read them all.
+  package func answer(_ result: consuming Cell) -> Cell {
+    guard let table = result.table, table.retainsRows, changesArguments, table.hasRowsOnDisk else { return result }
+    return .missing
+  }
+
   package func copiedForAssignment() -> Cell { .function(self) }
   package var textToJoin: String? { name }
 }

@@ -48,7 +48,7 @@ extension FunctionCall {
 
   private static func names(_ index: borrowing Cell, columnOf table: borrowing Cell) -> Bool {
     guard let name = index.stringValue else { return false }
-    return table.table?.snapshot.columnIndex(name) != nil
+    return table.table?.memorySnapshot.columnIndex(name) != nil
   }
 
   /// The functions of a non-empty vector that holds nothing else.

@@ -53,6 +53,10 @@ package final class TemplateFunction: Function, @unchecked Sendable {
   }
 
   package override func invoke(_ call: borrowing Call) throws -> Cell {
+    try RetainedRowScope.run(if: call.mayReadRetainedRows()) { try apply(call) }
+  }
+
+  private func apply(_ call: borrowing Call) throws -> Cell {
     let rule = template.assembly ?? .defaultRule
     switch template.kind {
     case .each: return try HigherOrder.each(base, call.arguments, count: call.count, call.session, rule)

@@ -83,7 +83,7 @@ package final class Connection: Function, @unchecked Sendable {
     guard let function = named ?? slab[0].function else {
       throw KernelError.type("a connection runs a function or a script, got \(ValueDescription.short(slab[0]))")
     }
-    let result = try remote.callFromOutside(function, slab.cells + 1, count: slab.count - 1)
+    let result = function.answer(try remote.callFromOutside(function, slab.cells + 1, count: slab.count - 1))
     if result.isNothing || result.isMissing { return result }
     return try Parcel(result).unpack(in: call.session)
   }
@@ -93,7 +93,7 @@ extension Cell {
   /// What arrives at another site: a table as a copy of its rows.
   fileprivate consuming func detached() throws -> Cell {
     guard let table else { return self }
-    let rows = table.snapshot
+    let rows = try table.allRows(upTo: table.memorySnapshot)
     return .table(try Table(names: rows.names, columns: rows.columns.map { $0.sharingHeader() }))
   }
 }

@@ -137,7 +137,7 @@ extension SessionContext {
     try asTask {
       try site.services.settle()
       synchronizeVectors()
-      return try callFromOutside(function, arguments.cells, count: arguments.count)
+      return function.answer(try callFromOutside(function, arguments.cells, count: arguments.count))
     }
   }
 }

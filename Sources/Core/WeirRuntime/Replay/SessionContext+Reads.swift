@@ -79,8 +79,9 @@ extension SessionContext {
     read.note(store)
     if let recorded = try read.recordedValue() { return recorded }
     guard read.isWanted else { return nil }
-    var rows: TableSnapshot = try value.table?.snapshotForQuery() ?? shape
-    if let view = try value.segmentedTable?.partitions() {
+    let view: (any PartitionView)? = try value.table?.retainedRows() ?? value.segmentedTable?.partitions()
+    var rows: TableSnapshot = try view == nil ? value.table?.snapshotForQuery() ?? shape : shape
+    if let view {
       let parts: Range<Int> = 0..<view.count
       guard parts.reduce(0, { $0 + view.rowCount(of: $1) }) * shape.names.count * 8 <= RecordedRead.bytesMax else {
         return nil
@@ -182,7 +183,7 @@ extension Call {
     let earlier: TableSnapshot? = try read.earlierRows(of: table, table.unnotedSnapshot)
     let added: Int = try append(self)
     let counts: [Int64] = try WriteRound.noting(.rowCount) {
-      guard let earlier else { return [Int64(added)] }
+      guard let earlier = try earlier.map(table.allRows) else { return [Int64(added)] }
       return [Int64(try withFirst(.table(Table(earlier, kind: table.kind, key: table.key)), append))]
     }
     return counts.first.map { Int($0) } ?? added

@@ -10,7 +10,7 @@ extension Frame {
     let isNested: Bool = statement != nil
     let value: Cell = isNested ? try table(source[0].takeUnretainedValue()) : try source[0].eval(self)
     if isNested || TableTransaction.isRunning { needsVersion = needsSnapshot(of: value) }
-    if value.unretainedTable?._withUnsafeGuaranteedRef({ $0.showsRowsOnDisk }) == true { needsVersion = true }
+    if value.unretainedTable?._withUnsafeGuaranteedRef({ $0.hasRowsOnDisk }) == true { needsVersion = true }
     if let read, let table = value.table, try read.open(table, at: table.unnotedSnapshot) != nil { needsVersion = true }
     return value
   }

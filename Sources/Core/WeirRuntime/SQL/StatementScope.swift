@@ -145,8 +145,8 @@ extension Frame {
   }
 
   /// The statement's version of a stream table with rows that are only on disk; nil for any other table.
-  package func retainedRows(of table: Table) throws -> (any PartitionView & SegmentedTable)? {
-    table.showsRowsOnDisk ? try table.retainingSink?.retainedRows(upTo: try snapshot(of: table)) : nil
+  package func retainedRows(of table: Table) throws -> RetainedRows? {
+    table.retainsRows ? try table.retainedRows(upTo: try snapshot(of: table)) : nil
   }
 
   /// The statement's version of a table that is read in parts; nil for another value.

@@ -57,7 +57,7 @@ struct ServerCall {
     case .code, .instance, .resource: return false
     case .vector: return try isData(value.unsafeObject(as: Vector.self))
     case .dictionary: return try isData(try value.unsafeObject(as: DictionaryObject.self).values)
-    case .table: return try value.unsafeObject(as: Table.self).snapshot.columns.allSatisfy { try isData($0) }
+    case .table: return try value.unsafeObject(as: Table.self).memorySnapshot.columns.allSatisfy { try isData($0) }
     default: return true
     }
   }

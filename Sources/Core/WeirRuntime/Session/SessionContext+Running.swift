@@ -86,7 +86,7 @@ extension SessionContext {
   /// - Throws: `.arguments` for too few or too many arguments, and what the function throws.
   package func callFromOutside(_ function: Function, _ arguments: UnsafeMutablePointer<Cell>, count: Int) throws -> Cell
   {
-    try enterFromOutside { try call(function, arguments, count: count) }
+    try enterFromOutside { try RetainedRowScope.run(keepsRows: false) { try call(function, arguments, count: count) } }
   }
 
   /// Prepares the calling thread for `body`, which may call any number of functions.
@@ -163,9 +163,14 @@ extension SessionContext {
       try site.services.settle()
       synchronizeVectors()
       if AccessGate.isActive { checkHeldTables() }
-      do { _ = try frame.running(at: action.location) { try action.run(frame) } } catch let error as ScriptError {
+      do {
+        // The statement itself may be the first one to put rows on disk.
+        _ = try RetainedRowScope.run(if: true, keepsRows: false) {
+          try frame.running(at: action.location) { try action.run(frame) }
+        }
+      } catch let error as ScriptError {
         throw hintingAtDatabase(error)
-      }
+      } catch let error as KernelError { throw ScriptError(error, at: action.location) }
       output.endStatement()
     }
   }
@@ -206,7 +211,9 @@ extension Lowerer {
     if let action = lowerShellStatement(statement, scope) { return action }
     let action: Action =
       if case .expression(let expression) = statement.kind {
-        ShowAction(lower(expression, scope), isReceipt: expression.isSubscription)
+        ShowAction(
+          lower(expression, scope), isReceipt: expression.isSubscription,
+          isChange: expression.calledName.flatMap(session.catalog.function)?.changesArguments == true)
       } else {
         lower(resolved: statement, scope)
       }
@@ -231,5 +238,14 @@ package struct UnitErrors: Error {
 extension Expression {
   fileprivate var isSubscription: Bool {
     if case .call(let callee, _) = kind { callee.plainName == "subscribeTable" } else { false }
+  }
+
+  /// The name `f` of `f(x)` or `x.f()`.
+  fileprivate var calledName: String? {
+    switch kind {
+    case .call(let callee, _): callee.plainName
+    case .methodCall(_, let method, _): method.text
+    default: nil
+    }
   }
 }

@@ -344,13 +344,13 @@ package final class SessionContext: TableReader {
   /// What may be meant by `x.name` where `x` has no such member.
   /// - Parameter span: that of `x`.
   func hint(for name: String, asMemberOf value: borrowing Cell, at span: SourceSpan) -> String? {
-    if let column = Suggestion.nearest(to: name, among: value.table?.snapshot.names ?? []) {
+    if let column = Suggestion.nearest(to: name, among: value.table?.memorySnapshot.names ?? []) {
       return "did you mean `\(column)`?"
     }
     let isFunction: Bool = functions[name] != nil || catalog.function(name) != nil
     let call: String? =
       isFunction ? "`\(name)` is a function: write `\(name)(\(text(of: span)))`" : catalog.foreignHint(name)
-    guard let columns = value.table?.snapshot.columnsHint else { return call }
+    guard let columns = value.table?.memorySnapshot.columnsHint else { return call }
     return columns + (call.map { "; if no column is meant, " + $0 } ?? "")
   }
 

@@ -23,7 +23,7 @@ extension Call {
     let (own, given): (ElementType, ElementType) = (self[0].elementType, self[1].elementType)
     guard given.isNumeric else { return }
     var targets: [(Vector, String)] = []
-    if let rows = self[0].table?.snapshot {
+    if let rows = self[0].table?.memorySnapshot {
       targets = zip(rows.columns, rows.names).map { ($0, "column `\($1)`") }
     } else if own.category == .integral, given.isFloating || given.storage.width > own.storage.width {
       if let values = self[0].vector ?? self[0].matrix?.values { targets = [(values, "vector")] }

@@ -21,6 +21,6 @@ package enum ValueWalk {
 
   /// The text of a walk, or else the reason why it has failed. This is for descriptions that cannot throw.
   package static func textOrReason(_ text: () throws -> String) -> String {
-    do { return try text() } catch { return "<\(error)>" }
+    do { return try RetainedRowScope.run(text) } catch { return "<\(error)>" }
   }
 }

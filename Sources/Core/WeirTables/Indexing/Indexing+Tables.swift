@@ -17,16 +17,36 @@ extension Indexing {
     try table.requireRightToRead()
     // ``t[`x]`` reads a stream table too, as the tests of DolphinDB's Python client do. `t.x` does not.
     if index.areNames, !table.kind.isStream { try requireDirectAccess(table) }
-    if index.tag == Cell.intTag || index.tag == Cell.longTag, index.rawInteger >= 0 {
-      return .dictionary(try table.dictionary(ofRow: Int(index.rawInteger), in: table.snapshot))
+    if let part = try retainedPart(of: table, index) {
+      return try readTable(part.rows, part.isOneRow ? .int(0) : .missing)
     }
-    return try readTable(table.snapshot, index)
+    let rows: TableSnapshot = try table.allRows(upTo: table.memorySnapshot)
+    if index.tag == Cell.intTag || index.tag == Cell.longTag, index.rawInteger >= 0 {
+      return .dictionary(try table.dictionary(ofRow: Int(index.rawInteger), in: rows))
+    }
+    return try readTable(rows, index)
   }
 
   static func readTable(_ table: Table, _ row: borrowing Cell, _ column: borrowing Cell) throws -> Cell {
     try table.requireRightToRead()
     if row.areNames || column.areNames { try requireDirectAccess(table) }
-    return try readTable(table.snapshot, row, column)
+    if let part = try retainedPart(of: table, row) {
+      return try readTable(part.rows, part.isOneRow ? .int(0) : .missing, column)
+    }
+    return try readTable(try table.allRows(upTo: table.memorySnapshot), row, column)
+  }
+
+  /// Reads only the row or the range that an index selects from a table with rows on disk; nil in all other cases.
+  private static func retainedPart(
+    of table: Table, _ index: borrowing Cell
+  ) throws -> (rows: TableSnapshot, isOneRow: Bool)? {
+    guard let all = try table.retainedRows(), !index.areNames, index.vector == nil else { return nil }
+    switch try ResolvedIndex(index, extent: all.rowCount) {
+    case .position(let row) where row >= 0 && row < all.rowCount: return (try all.rows(row..<row + 1), true)
+    case .range(let start, let count, false) where start >= 0 && count <= all.rowCount - start:
+      return (try all.rows(start..<start + count), false)
+    default: return nil
+    }
   }
 
   /// A column by name, or a tuple of columns by names; else rows: one row as a dictionary, several as a table.

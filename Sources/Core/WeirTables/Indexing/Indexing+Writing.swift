@@ -89,7 +89,7 @@ extension Indexing {
     switch value.heapKind {
     case .table:
       let table = value.unsafeObject(as: Table.self)
-      let snapshot = table.snapshot
+      let snapshot = table.memorySnapshot
       guard let index = snapshot.existingColumnIndex(name) else { return nil }
       try table.requireRightToRead()
       try requireDirectAccess(table)

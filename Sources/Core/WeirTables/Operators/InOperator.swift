@@ -79,7 +79,7 @@ package enum InOperator {
       let vector = keys.unsafeObject(as: Vector.self)
       return (vector as? ArrayVector)?.values ?? vector
     case .table:
-      let columns = keys.unsafeObject(as: Table.self).snapshot.columns
+      let columns = try keys.unsafeObject(as: Table.self).snapshotForQuery().columns
       guard columns.count == 1 else {
         throw KernelError.shape("`in` needs a table of one column, got \(columns.count) columns")
       }

@@ -27,7 +27,8 @@ extension OperatorKernel {
         try DictionaryObject(keys: try dictionary.keys, values: values, isOrdered: dictionary.isOrdered))
     case .table:
       try value.table?.requireRightToRead()
-      return .table(try NonKeyColumns(value.unsafeObject(as: Table.self)).map { try mapVector($1, name, body) })
+      let table = value.unsafeObject(as: Table.self)
+      return .table(try RetainedRowScope.run { try NonKeyColumns(table).map { try mapVector($1, name, body) } })
     case .set, .function, .code, .instance, .resource:
       throw KernelError.operation("`\(name)` is not defined for a \(value.form)")
     case nil, .string, .wide: return try body(try Vector.repeating(value, count: 1)).cell(at: 0)

@@ -31,7 +31,7 @@ package enum OperatorKernel {
     case .table:
       try left.table?.requireRightToRead()
       try right.table?.requireRightToRead()
-      return try TableOperators.apply(operation, left, right)
+      return try RetainedRowScope.run { try TableOperators.apply(operation, left, right) }
     case .dictionary: return try DictionaryOperators.apply(operation, left, right)
     case .set: return try SetOperators.apply(operation.base, left, right)
     case .tuple: return try TupleOperators.apply(operation, left, right)

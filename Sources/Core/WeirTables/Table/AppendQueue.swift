@@ -53,7 +53,7 @@ extension Table {
     // Another task may convert these rows.
     let request = AppendQueue.Request(
       try Misfits.converting(columns) { rows in
-        try Loss.check(rows, for: snapshot)
+        try Loss.check(rows, for: memorySnapshot)
         return rows
       })
     queue.add(request)
@@ -71,7 +71,7 @@ extension Table {
   /// Adds the rows of all requests, each of them whole or not at all.
   /// - Precondition: the lock is held.
   private func addAll(_ requests: [AppendQueue.Request], mine: AppendQueue.Request, _ queue: AppendQueue) {
-    let present = snapshot
+    let present = memorySnapshot
     var next = present
     var added: [(request: AppendQueue.Request, rows: Int)] = []
     var refused: [(request: AppendQueue.Request, error: any Error)] = []

@@ -18,21 +18,15 @@ package final class CachePurge: Sendable {
   /// - Parameter rowsMax: when the table reaches this many rows, the older half of this number is dropped.
   package init(rowsMax: Int?, ageRule: AgeRule?) { (self.rowsMax, self.ageRule) = (rowsMax, ageRule) }
 
-  /// Drops old rows when new ones are added.
+  /// The number of old rows that go when new ones are added.
   /// - Throws: `.name` when the column of the age rule no longer exists.
-  func apply(to snapshot: inout TableSnapshot, adding rows: [Vector]) throws {
-    let added = rows.first?.count ?? 0
-    let count = min(
-      snapshot.rowCount, max(surplus(snapshot.rowCount, adding: added), try outdated(snapshot, adding: rows)))
-    if added > 0 { snapshot.keepLast(snapshot.rowCount - count) }
+  func dueRowCount(in snapshot: TableSnapshot, adding rows: [Vector]) throws -> Int {
+    guard let added = rows.first?.count, added > 0 else { return 0 }
+    return min(snapshot.rowCount, max(surplus(snapshot.rowCount, adding: added), try outdated(snapshot, adding: rows)))
   }
 
   /// Whether no row goes when the table has so many and gets more, whatever their values are.
   func keepsAll(rowCount: Int) -> Bool { ageRule == nil && rowCount < rowsMax ?? .max }
-
-  func isDue(in snapshot: TableSnapshot, adding rows: [Vector]) throws -> Bool {
-    try surplus(snapshot.rowCount, adding: rows.first?.count ?? 0) > 0 || outdated(snapshot, adding: rows) > 0
-  }
 
   /// The documented bounds: never more than 2.5 times `rowsMax` rows, or 1.2 times those that are added and `rowsMax`.
   private func surplus(_ rowCount: Int, adding added: Int) -> Int {

@@ -30,9 +30,9 @@ package final class PartitionedTable: HeapObject, Sendable {
     guard parts.count == scheme.count, let first = parts.first else {
       throw KernelError.value("The number of tables must equal the number of partitions.")
     }
-    let shape = first.snapshot
+    let shape = first.memorySnapshot
     for part in parts {
-      let other = part.snapshot
+      let other = part.memorySnapshot
       let isSame =
         other.names == shape.names
         && zip(other.columns, shape.columns).allSatisfy {
@@ -55,7 +55,7 @@ package final class PartitionedTable: HeapObject, Sendable {
   package convenience init(
     _ scheme: PartitionScheme, like template: Table, column: String, discards: Bool = false
   ) throws {
-    var empty = template.snapshot
+    var empty = template.memorySnapshot
     try empty.removeAllRows()
     let parts = try (0..<scheme.count).map { _ in
       var own = empty
@@ -107,6 +107,18 @@ package final class PartitionedTable: HeapObject, Sendable {
     return chosen.reduce(into: [:]) { $0[$1] = places[ObjectIdentifier(parts[$1])].map { snapshots[$0] } }
   }
 
+  /// A table with the `Table.independentCopy` of each partition, at one instant.
+  func independentCopy(_ copyOfColumn: (Vector) throws -> Vector) throws -> PartitionedTable {
+    let taken: [Int: TableSnapshot] = snapshots(of: Array(parts.indices))
+    let copies: [Table] = try parts.enumerated().map { place, part in
+      let rows: TableSnapshot = taken[place] ?? part.unnotedSnapshot
+      part.trackingTransaction?.noteRead(nil, of: rows, in: part)
+      return try part.independentCopy(upTo: rows, copyOfColumn)
+    }
+    return try PartitionedTable(
+      scheme, copies, columnName, discards: discardsStrayRows, hasOutsideWriters: hasOutsideWriters)
+  }
+
   /// What `rename!` did to the partition column.
   func renameColumn(_ changes: [(old: String, new: String)]) {
     column.write { name in name = changes.first { $0.old == name }?.new ?? name }
@@ -156,7 +168,7 @@ private struct PartsView: PartitionView {
   var isExact: Bool { !table.hasOutsideWriters }
   func place(of partition: Int, at level: Int) -> Int { partition }
   func path(of partition: Int) -> String { String(partition) }
-  func rowCount(of partition: Int) -> Int { snapshot(of: partition).rowCount }
+  func rowCount(of partition: Int) -> Int { table.parts[partition].rowCount(upTo: snapshot(of: partition)) }
 
   func open(_ partition: Int) throws -> any PartitionRows {
     let part = try part(partition)
@@ -174,7 +186,7 @@ private struct PartsView: PartitionView {
 
   private func part(_ partition: Int) throws -> Part {
     try table.parts[partition].requireReadable()
-    let snapshot = snapshot(of: partition)
+    let snapshot = try table.parts[partition].allRows(upTo: snapshot(of: partition))
     guard snapshot.columns.count == shape.columns.count else {
       throw KernelError(.value, "the columns of the table were changed meanwhile", cause: .changedInput)
     }

@@ -42,7 +42,9 @@ extension Table {
   func addComplete(_ columns: [Vector], to snapshot: inout TableSnapshot) throws -> Int {
     var rows = columns
     if snapshot.key != nil { rows = try newRows(rows, &snapshot) }
-    try snapshot.cachePurge?.apply(to: &snapshot, adding: rows)
+    if let count = try snapshot.cachePurge?.dueRowCount(in: snapshot, adding: rows), count > 0 {
+      try purge(count, from: &snapshot)
+    }
     let added = rows.first?.count ?? 0
     guard snapshot.rowCount + added <= Table.rowsMax else { throw Table.tooManyRows }
     let first = snapshot.rowCount
@@ -53,6 +55,17 @@ extension Table {
         try key.indices(in: snapshot).map { snapshot.columns[$0] }, from: first, to: snapshot.rowCount)
     }
     return added
+  }
+
+  /// Drops the oldest rows from memory. If the table retains them, it keeps those that no reader could find on disk.
+  private func purge(_ count: Int, from snapshot: inout TableSnapshot) throws {
+    var end: Int = snapshot.firstOffset + count
+    if let sink = retainingSink {
+      end = min(end, sink.purgeLimit)
+      try sink.retainedCache.keys.extend(to: end, from: snapshot, sink)
+      RetainedRowScope.beginUse()
+    }
+    snapshot.keepLast(snapshot.firstOffset + snapshot.rowCount - end)
   }
 
   package static let tooManyRows = KernelError.range("An in-memory table can't exceed 2 billion rows. RefId: S05016")
@@ -171,23 +184,21 @@ extension Table {
     snapshot.index = index
     let batch = try BatchKeys(places.map { rows[$0] })
     let known = RowKeys(places.map { snapshot.columns[$0] })
-    var kept: [Int] = []
-    if key.timeColumns.isEmpty {
-      for row in 0..<batch.count where batch.firstRow(equalTo: row) == row {
-        if index.unique.lastRow(batch.hash(row), in: known, rowCount: snapshot.rowCount, equal: batch.keys, row) == nil
-        {
-          kept.append(row)
-        }
-      }
-    } else {
-      let times = try key.timeColumns.map { try Table.require($0, in: snapshot) }
-      kept = laterRows(batch, times.map { rows[$0] }) { row in
-        index.unique.lastRow(batch.hash(row), in: known, rowCount: snapshot.rowCount, equal: batch.keys, row).map {
-          last in
-          times.map { snapshot.columns[$0].cell(at: last).rawInteger }
-        }
-      }
+    let times = try key.timeColumns.map { try Table.require($0, in: snapshot) }
+    var timeOnDisk: ((Int) -> [Int64]?)?
+    if snapshot.firstOffset > 0, let sink = retainingSink {
+      try sink.retainedCache.keys.extend(to: snapshot.firstOffset, from: snapshot, sink)
+      timeOnDisk = sink.retainedCache.keys.finder(for: batch, sink)
     }
+    func lastTime(_ row: Int) -> [Int64]? {
+      let last = index.unique.lastRow(batch.hash(row), in: known, rowCount: snapshot.rowCount, equal: batch.keys, row)
+      guard let last else { return timeOnDisk?(row) }
+      return times.map { snapshot.columns[$0].cell(at: last).rawInteger }
+    }
+    let kept: [Int] =
+      times.isEmpty
+      ? (0..<batch.count).filter { batch.firstRow(equalTo: $0) == $0 && lastTime($0) == nil }
+      : laterRows(batch, times.map { rows[$0] }, lastTime: lastTime)
     return kept.count == batch.count ? rows : try rows.map { try $0.gather(kept) }
   }
 

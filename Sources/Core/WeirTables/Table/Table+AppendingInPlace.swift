@@ -59,7 +59,7 @@ extension Table {
     case .regular, .keyed, .indexed: return !participants.watchChanges
     case .stream:
       return participants.replicator == nil
-        && readInPlace { $0.cachePurge?.keepsAll(rowCount: $0.rowCount + count) != false } == true
+        && readMemoryInPlace { $0.cachePurge?.keepsAll(rowCount: $0.rowCount + count) != false } == true
     default: return false
     }
   }

@@ -40,10 +40,10 @@ extension Table {
   /// Does all that can fail.
   /// - Returns: the longer columns, of an array vector only its values; the new rows; the first offset in memory.
   private func extended(by columns: [Vector]) throws -> ([Vector], RowChanges, Int)? {
-    var present: TableSnapshot = snapshot
+    var present: TableSnapshot = memorySnapshot
     guard columns[0].count > 0, present.takesRows(of: columns.count),
       zip(columns, present.columns).allSatisfy({ $0.storage == $1.storage && $0.scalarTag == $1.scalarTag }),
-      try present.cachePurge?.isDue(in: present, adding: columns) != true
+      try present.cachePurge?.dueRowCount(in: present, adding: columns) ?? 0 == 0
     else { return nil }
     let rows: [Vector] = try Table.converted(columns, for: present, kind)
     guard present.rowCount + rows[0].count <= Table.rowsMax else { throw Table.tooManyRows }

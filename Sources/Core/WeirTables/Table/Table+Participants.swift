@@ -26,7 +26,7 @@ extension Table {
   ) throws {
     try requireNoTransaction("persisted")
     try lock.hold(waits: true) {
-      var next = snapshot
+      var next = memorySnapshot
       guard self.sink == nil else { throw KernelError.value("The stream table is persisted already.") }
       guard next.rowCount == 0 else { throw KernelError.value("The stream table must be empty to enable persistence.") }
       if !rows.isEmpty { next.columns = try Table.grown(next.columns, by: rows) }
@@ -34,8 +34,22 @@ extension Table {
       next.firstOffset = offset
       next.cachePurge = purge ?? next.cachePurge
       next.index = nil
-      publish(next)
+      // The sink comes first, so that no reader gets the loaded rows without those on disk.
       participants.attach(sink)
+      if offset > 0, participants.retainsRows { RetainedRowScope.beginUse() }
+      publish(next)
+    }
+  }
+
+  /// Brings the rows on disk into memory, and keeps all later rows there, so that the table can do without its sink.
+  /// - Throws: as `detachSink` and `allRows`.
+  package func loadRetainedRows() throws {
+    guard retainsRows else { return }
+    try requireNoTransaction("left without persistence")
+    try lock.hold(waits: true) {
+      var all: TableSnapshot = try allRows(upTo: memorySnapshot)
+      all.cachePurge = nil
+      publish(all)
     }
   }
 
@@ -59,7 +73,7 @@ extension Table {
   package func observe(with observer: any ChangeObserver, _ begin: (TableSnapshot) throws -> Void) throws {
     try requireNoTransaction("subscribed to")
     try lock.hold(waits: true) {
-      try begin(snapshot)
+      try begin(memorySnapshot)
       participants.add(observer)
     }
   }

@@ -48,7 +48,7 @@ extension Table {
   /// - Parameter offset: of the first of them.
   /// - Precondition: the table has no rows.
   package func count(from offset: Int) throws {
-    try holdForChange { publish(snapshot.beginning(at: offset)) }
+    try holdForChange { publish(memorySnapshot.beginning(at: offset)) }
   }
 
   /// - Throws: `.unsupported`: only one of the copies would change.

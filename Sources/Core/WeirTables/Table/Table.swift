@@ -98,13 +98,21 @@ package final class Table: HeapObject, Sendable {
   }
 
   /// The rows that the calling task sees. Its transaction notes them all as read.
+  ///
+  /// These are the rows of `select *`, so a stream table with a `RetainingSink` loads those that are only on disk.
+  /// `RetainedRowScope` reports a failure of that load.
   package var snapshot: TableSnapshot {
+    participants.retainsRows ? RetainedRowScope.rows(of: self, upTo: memorySnapshot) : memorySnapshot
+  }
+
+  /// `snapshot` without the rows that are only on disk, for writers and for callers that look at columns or offsets.
+  package var memorySnapshot: TableSnapshot {
     let snapshot = unnotedSnapshot
     trackingTransaction?.noteRead(nil, of: snapshot, in: self)
     return snapshot
   }
 
-  /// `snapshot` for a caller that reads no rows, or notes those that it reads.
+  /// `memorySnapshot` for a caller that reads no rows, or notes those that it reads.
   package var unnotedSnapshot: TableSnapshot {
     while true {
       if let whole = wholeSnapshot { return whole }
@@ -120,7 +128,12 @@ package final class Table: HeapObject, Sendable {
   /// Whether all tasks read `present` as it is, and the calling one need not note its reads.
   /// - Precondition: the gate is held.
   @inline(__always)
-  private var isPlainToRead: Bool { gaps.isEmpty && committed == nil && trackingTransaction == nil }
+  private var isMemoryPlainToRead: Bool { gaps.isEmpty && committed == nil && trackingTransaction == nil }
+
+  /// Whether `present` is plain to read, and has all rows.
+  /// - Precondition: the gate is held.
+  @inline(__always)
+  private var isPlainToRead: Bool { isMemoryPlainToRead && (present.firstOffset == 0 || !participants.retainsRows) }
 
   /// The columns of `snapshot`, without a copy of the snapshot.
   package var columns: [Vector] { gate.read { isPlainToRead ? present.columns : nil } ?? snapshot.columns }
@@ -129,6 +142,12 @@ package final class Table: HeapObject, Sendable {
   @inline(__always)
   package func readInPlace<Result>(_ body: (borrowing TableSnapshot) -> Result?) -> Result? {
     gate.read { isPlainToRead ? body(present) : nil }
+  }
+
+  /// `readInPlace` for the rows of `memorySnapshot`.
+  @inline(__always)
+  func readMemoryInPlace<Result>(_ body: (borrowing TableSnapshot) -> Result?) -> Result? {
+    gate.read { isMemoryPlainToRead ? body(present) : nil }
   }
 
   /// Nil until `makeWhole` has run.
@@ -179,12 +198,12 @@ package final class Table: HeapObject, Sendable {
       let names = all.names.count == added.columnCount ? all.names : Array(all.names.prefix(added.columnCount))
       return (names, all.columns.prefix(added.columnCount).map { $0.slice(first, count) })
     }
-    return readInPlace { added.epoch?.last.map(part) ?? part($0) } ?? part(snapshot(with: added))
+    return readMemoryInPlace { added.epoch?.last.map(part) ?? part($0) } ?? part(snapshot(with: added))
   }
 
   /// A snapshot that has these rows, although the table may have purged them.
   private func snapshot(with added: AddedRows) -> TableSnapshot {
-    let latest = snapshot
+    let latest = memorySnapshot
     return gate.read { added.epoch?.last } ?? latest
   }
 
@@ -199,7 +218,7 @@ package final class Table: HeapObject, Sendable {
       }
       return true
     }
-    _ = readInPlace { added.epoch?.last.map(read) ?? read($0) } ?? read(snapshot(with: added))
+    _ = readMemoryInPlace { added.epoch?.last.map(read) ?? read($0) } ?? read(snapshot(with: added))
   }
 
   /// Takes these rows of another table in the place of its own, if they fit into the memory that it has.
@@ -229,7 +248,12 @@ package final class Table: HeapObject, Sendable {
     }
   }
 
-  package var rowCount: Int { gate.read { replacement?.rowCount ?? present.rowCount - gaps.count } }
+  /// The number of rows of `snapshot`. It reads none of them.
+  package var rowCount: Int {
+    if participants.retainsRows { return rowCount(upTo: unnotedSnapshot) }
+    return gate.read { replacement?.rowCount ?? present.rowCount - gaps.count }
+  }
+
   /// The offset of the next row of a stream table.
   package var endOffset: Int { gate.read { replacement?.endOffset ?? present.firstOffset + present.rowCount } }
   package var key: TableKey? { gate.read { if let replacement { replacement.header.key } else { present.key } } }
@@ -317,7 +341,7 @@ package final class Table: HeapObject, Sendable {
     _ operation: TableOperation, removing removedRows: [Int]? = nil, _ change: (inout TableSnapshot) throws -> Result,
     unless isDropped: () -> Bool = { false }
   ) throws -> Result {
-    let present = snapshot
+    let present = memorySnapshot
     var next = present
     var isDone = false
     defer { if !isDone { giveUp(next, after: present) } }
@@ -350,7 +374,7 @@ package final class Table: HeapObject, Sendable {
   func begin(_ operation: TableOperation) throws -> TableSnapshot {
     try TableRules.check(operation, self)
     try takeForChange()
-    return snapshot
+    return memorySnapshot
   }
 
   /// Runs `body` as the only writer, in a transaction as a part of it.
@@ -481,13 +505,13 @@ package final class Table: HeapObject, Sendable {
   package var waitsForWriters: Bool { isShared || kind == .multiVersion || hasSeveralUsers.load(ordering: .relaxed) }
 
   /// The snapshot that a query reads.
-  /// - Throws: `.value` while another thread writes to a regular table that is not shared.
+  /// - Throws: as `requireReadable` and `allRows`.
   package func snapshotForQuery() throws -> TableSnapshot {
     try requireReadable()
-    return snapshot
+    return try allRows(upTo: memorySnapshot)
   }
 
-  /// - Throws: as `snapshotForQuery`.
+  /// - Throws: `.value` while another thread writes to a regular table that is not shared, and `<NoPrivilege>`.
   package func requireReadable() throws {
     if kind == .regular, !waitsForWriters, writerLock.present?.isHeldByAnother == true { throw TableLock.conflict }
     try requireRightToRead()
@@ -692,21 +716,26 @@ package final class Table: HeapObject, Sendable {
   }
 
   package func copiedForAssignment() -> Cell {
-    .table(isOneObject ? self : copyOfRows())
+    .table(isOneObject ? self : copy(of: snapshot) { $0.sharingHeader() })
   }
 
   /// Whether several sessions write to the table, or subscribe to it: then an assignment gives it another name.
   var isOneObject: Bool { kind.isStream || kind == .multiVersion || isShared }
 
-  /// A table of its own with the present rows. Both share their memory until one of them changes.
-  func copyOfRows(_ copyOfColumn: (Vector) throws -> Vector) rethrows -> Table {
-    var copy = snapshot
-    copy.columns = try copy.columns.map(copyOfColumn)
-    copy.index = copy.index?.borrowed()
-    return Table(copy, kind: kind, key: copy.key, preparation: participants.preparation)
+  /// A table of its own with rows of this one. Both share their memory until one of them changes.
+  func copy(of rows: TableSnapshot, _ copyOfColumn: (Vector) throws -> Vector) rethrows -> Table {
+    Table(try rows.copied(copyOfColumn), kind: kind, key: rows.key, preparation: participants.preparation)
   }
 
-  func copyOfRows() -> Table { copyOfRows { $0.sharingHeader() } }
+  /// A table in memory with the same rows, kind and constraints. Nothing refreshes it, and it purges no rows.
+  /// - Throws: as `snapshotForQuery`.
+  func independentCopy(upTo memory: TableSnapshot, _ copyOfColumn: (Vector) throws -> Vector) throws -> Table {
+    try requireReadable()
+    var rows: TableSnapshot = try allRows(upTo: memory).copied(copyOfColumn)
+    rows.firstOffset = 0
+    rows.cachePurge = nil
+    return Table(rows, kind: kind == .cached ? .regular : kind, key: rows.key, withoutNulls: withoutNulls)
+  }
 
   /// A table in memory of the same kind and with the same constraints.
   package func alike(with rows: TableSnapshot) -> Table {

@@ -68,6 +68,8 @@ package struct TableParticipants: ~Copyable, Sendable {
     static let replicator = Roles(rawValue: 8)
     /// An observer or a sink that does not read new rows itself.
     static let receiver = Roles(rawValue: 16)
+    /// A `RetainingSink` that shows its rows.
+    static let retainer = Roles(rawValue: 32)
   }
 
   // Not private: other modules hold a `TableParticipants` in place, and their code needs to know the type.
@@ -92,6 +94,7 @@ package struct TableParticipants: ~Copyable, Sendable {
     if !members.observers.isEmpty { roles.insert(.observer) }
     if members.receiverCount > 0 { roles.insert(.receiver) }
     if let sink = members.sink, sink.rowLog?.readsNewRows != true { roles.insert(.receiver) }
+    if (members.sink as? any RetainingSink)?.showsRetainedRows == true { roles.insert(.retainer) }
     if members.preparation != nil { roles.insert(.preparation) }
     if members.replicator != nil { roles.insert(.replicator) }
     return roles
@@ -124,6 +127,8 @@ package struct TableParticipants: ~Copyable, Sendable {
   /// Whether rows that are appended to a stream table have to be handed to nobody.
   var readNewRows: Bool { !has([.replicator, .receiver]) }
   var hasSink: Bool { has(.sink) }
+  /// Whether rows that leave the memory stay rows of the table.
+  var retainsRows: Bool { has(.retainer) }
 
   func attach(_ sink: (any ChangeSink)?) { change { $0.sink = sink } }
   func attach(_ replicator: any RowReplicator) { change { $0.replicator = replicator } }

@@ -33,7 +33,7 @@ package struct TableSliceCache {
   /// A table of the rows that a stream table has announced; nil also when it purges rows, or has got further columns.
   package mutating func rows(_ added: AddedRows, of source: Table) -> Table? {
     guard !added.mayBePurged else { return nil }
-    let first = source.readInPlace { $0.columns.count == added.columnCount ? $0.firstOffset : nil }
+    let first = source.readMemoryInPlace { $0.columns.count == added.columnCount ? $0.firstOffset : nil }
     return first.flatMap { rows(added.offsets.lowerBound - $0..<added.offsets.upperBound - $0, of: source) }
   }
 

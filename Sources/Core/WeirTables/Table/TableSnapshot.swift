@@ -102,6 +102,14 @@ package struct TableSnapshot: Sendable {
     }
   }
 
+  /// The same rows for another table.
+  func copied(_ copyOfColumn: (Vector) throws -> Vector) rethrows -> TableSnapshot {
+    var copy = self
+    copy.columns = try columns.map(copyOfColumn)
+    copy.index = index?.borrowed()
+    return copy
+  }
+
   /// Keeps the rows with these numbers, in this order.
   package mutating func keep(_ positions: [Int]) throws {
     columns = try columns.map { try $0.gather(positions) }

@@ -63,7 +63,7 @@ enum ArgumentRules {
   }
 
   private static func unpivotedColumns(_ call: borrowing Call) throws {
-    guard let rows = call[0].table?.snapshot, call.has(2), let names = try call[2].texts() else { return }
+    guard let rows = call[0].table?.memorySnapshot, call.has(2), let names = try call[2].texts() else { return }
     guard Set(names.compactMap { rows.columnIndex($0).map { rows.columns[$0].type } }).count > 1 else { return }
     throw refusal("S02000", "the value columns of `unpivot` have different types")
   }
@@ -109,7 +109,7 @@ enum ArgumentRules {
   }
 
   private static func definition(_ call: borrowing Call) throws {
-    guard call[0].databaseHandle?.database != nil, let template = call[1].table?.snapshot else { return }
+    guard call[0].databaseHandle?.database != nil, let template = call[1].table?.memorySnapshot else { return }
     if let indexes = call[call.index(of: "indexes")].dictionary {
       let (names, kinds) = (try indexes.keys, try indexes.values)
       for row in 0..<names.count where kinds.text(at: row).lowercased() == "bloomfilter" {

@@ -39,7 +39,8 @@ package enum FeatherCatalog {
       }
     },
     Builtin("feather::save(table, filePath, [compressMethod], [compressionLevel])") { call in
-      let table: TableSnapshot = try call.table(0).snapshot
+      let parts: RetainedRows? = try call.table(0).retainedRows()
+      let table: TableSnapshot = try parts?.shape ?? call.table(0).snapshot
       guard !table.columns.isEmpty else { throw call.invalid(0, "must have a column") }
       let method: String = try call.string(2, default: "lz4")
       guard let number = ["lz4", "zstd", "uncompressed"].firstIndex(of: method.lowercased()) else {
@@ -51,7 +52,8 @@ package enum FeatherCatalog {
       }
       try naming(call.name) {
         let writer = try IPCWriter(
-          table, compression: compression, level: try call.int(3, default: 1), threads: call.session.host.threads)
+          table, followedBy: parts, compression: compression, level: try call.int(3, default: 1),
+          threads: call.session.host.threads)
         let file: DataFile = try call.session.dataFile(try call.string(1))
         try UserFile(file.path, on: file.disk).replace(writer.write)
       }

@@ -37,16 +37,16 @@ package enum ParquetCatalog {
       guard let codec: ParquetCodec = codecs[method] else {
         throw call.invalid(2, "must be \"snappy\", \"gzip\", \"zstd\" or \"lz4\", got '\(method)'")
       }
-      let spilled = call[0].spilledResult
-      let table = try spilled == nil ? call.table(0).snapshot : nil
+      let parts = try call[0].tableParts()
+      let table = try parts == nil ? call.table(0).snapshot : nil
       let path = try call.string(1)
       guard table?.columns.isEmpty != true else { throw call.invalid(0, "must have a column") }
       return try naming(call) {
         let file: DataFile = try call.session.dataFile(path)
         let writer = try ParquetWriter(
-          partCount: spilled?.partCount ?? 1, codec: codec, threads: call.session.host.threads
+          partCount: parts?.partCount ?? 1, codec: codec, threads: call.session.host.threads
         ) {
-          try table ?? TableSnapshot(names: spilled?.names ?? [], columns: spilled?.part($0) ?? [])
+          try table ?? TableSnapshot(names: parts?.names ?? [], columns: parts?.part($0) ?? [])
         }
         try UserFile(file.path, on: file.disk).replace(writer.write)
         return .missing

@@ -15,6 +15,7 @@ final class IPCWriter {
 
   private let names: [String]
   private let columns: [Vector]
+  private let parts: RetainedRows?
   private let schema: FlatValue
   private let compression: IPCCompression?
   private let level: Int
@@ -26,25 +27,41 @@ final class IPCWriter {
   /// A batch ends after the row with which the strings of a column reach this size.
   private static let batchTextBytes = 64 << 20
 
+  /// - Parameter parts: further rows with the same columns.
   /// - Throws: `.type`, with the name of a column that has no Arrow type.
-  init(_ table: TableSnapshot, compression: IPCCompression?, level: Int, threads: any Threads) throws {
+  init(
+    _ table: TableSnapshot, followedBy parts: RetainedRows? = nil, compression: IPCCompression?, level: Int,
+    threads: any Threads
+  ) throws {
     var columns: [Vector] = []
     var fields: [FlatValue] = []
-    for (name, given) in zip(table.names, table.columns) {
+    for (index, (name, given)) in zip(table.names, table.columns).enumerated() {
       try KernelError.inColumn(name) {
         let column: Vector = try (given as? AnyVector).map(ArrowColumn.typed) ?? given
         // The precision of a decimal depends on its values.
         let isDecimal: Bool = column.type == .decimal32 || column.type == .decimal64
-        fields.append(Self.field(name, try Self.array(isDecimal ? column : column.slice(0, 0))))
+        var model: ArrowColumn = try Self.array(isDecimal ? column : column.slice(0, 0))
+        if isDecimal, let parts { model = try Self.widest(model, andColumn: index, of: parts) }
+        fields.append(Self.field(name, model))
         columns.append(column)
       }
     }
     names = table.names
     schema = .table([nil, .tables(fields)])
     self.columns = columns
+    self.parts = parts
     self.compression = compression
     self.level = level
     self.threads = threads
+  }
+
+  /// The first part of a column of decimals that needs more digits than an empty one, or else that empty one.
+  private static func widest(_ empty: ArrowColumn, andColumn index: Int, of parts: RetainedRows) throws -> ArrowColumn {
+    for part in 0..<parts.count {
+      let values: ArrowColumn = try array(try parts.part(part)[index])
+      if (values.children.first ?? values).format != (empty.children.first ?? empty).format { return values }
+    }
+    return empty
   }
 
   func write(to sink: UserFile.Sink) throws {
@@ -52,36 +69,40 @@ final class IPCWriter {
     try head.withUnsafeBytes(sink)
     var offset: Int = head.count
     var blocks: [[Int]] = []
-    var start: Int = 0
-    while start < columns.first?.count ?? 0 {
-      try Interruption.check()
-      let count: Int = batchRows(from: start)
-      let pieces: [Piece] = try threads.forColumns(names, rows: count) { [start] index in
-        var piece = Piece()
-        try add(try Self.array(columns[index].slice(start, count)), to: &piece)
-        return piece
+    func writeBatches(of columns: [Vector]) throws {
+      var start: Int = 0
+      while start < columns.first?.count ?? 0 {
+        try Interruption.check()
+        let count: Int = batchRows(of: columns, from: start)
+        let pieces: [Piece] = try threads.forColumns(names, rows: count) { [start] index in
+          var piece = Piece()
+          try add(try Self.array(columns[index].slice(start, count)), to: &piece)
+          return piece
+        }
+        var body: [UInt8] = []
+        var ranges: [[Int]] = []
+        for buffer in pieces.flatMap(\.buffers) {
+          ranges.append([body.count, buffer.count])
+          body += buffer
+          body.pad()
+        }
+        let codec: FlatValue? = compression.map { .table([.number($0.rawValue)]) }
+        let batch: FlatValue = .table([.number(count), .structs(pieces.flatMap(\.nodes)), .structs(ranges), codec])
+        let header: [UInt8] = Self.message(kind: 3, batch, bodyBytes: body.count)
+        for bytes in [header, body] { try bytes.withUnsafeBytes(sink) }
+        blocks.append([offset, header.count, body.count])
+        offset += header.count + body.count
+        start += count
       }
-      var body: [UInt8] = []
-      var ranges: [[Int]] = []
-      for buffer in pieces.flatMap(\.buffers) {
-        ranges.append([body.count, buffer.count])
-        body += buffer
-        body.pad()
-      }
-      let codec: FlatValue? = compression.map { .table([.number($0.rawValue)]) }
-      let batch: FlatValue = .table([.number(count), .structs(pieces.flatMap(\.nodes)), .structs(ranges), codec])
-      let header: [UInt8] = Self.message(kind: 3, batch, bodyBytes: body.count)
-      for bytes in [header, body] { try bytes.withUnsafeBytes(sink) }
-      blocks.append([offset, header.count, body.count])
-      offset += header.count + body.count
-      start += count
     }
+    try writeBatches(of: columns)
+    if let parts { for part in 0..<parts.count { try writeBatches(of: try parts.part(part)) } }
     let footer: [UInt8] = FlatValue.table([Self.version, schema, .structs([]), .structs(blocks)]).encoded
     let size = [UInt8](littleEndian: footer.count, width: 4)
     for bytes in [IPCFile.continuation, [0, 0, 0, 0], footer, size, IPCFile.magic] { try bytes.withUnsafeBytes(sink) }
   }
 
-  private func batchRows(from start: Int) -> Int {
+  private func batchRows(of columns: [Vector], from start: Int) -> Int {
     var end: Int = min(start + Self.batchRowsMax, columns[0].count)
     for case let strings as StringVector in columns {
       var bytes: Int = 0

@@ -66,7 +66,8 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
     case .function: return cell.function is BuiltinFunction
     case .code, .instance, .resource: return cell.isChart
     case .vector: return cell.tuple.map(isPlain) ?? true
-    case .table: return cell.table?.columns.allSatisfy { ($0 as? AnyVector).map(isPlain) ?? true } ?? true
+    case .table:
+      return cell.table?.memorySnapshot.columns.allSatisfy { ($0 as? AnyVector).map(isPlain) ?? true } ?? true
     case .dictionary:
       // Values that memory does not hold count as code.
       return cell.elementType != .any || (try? cell.dictionary?.values as? AnyVector).map(isPlain) == true

@@ -60,7 +60,7 @@ struct SelectedColumns {
   /// The origin of each column of a table, or of a vector or scalar; nil for a value that no time-series query gave.
   func origins(of value: borrowing Cell, in session: SessionContext) -> [ColumnOrigin?]? {
     guard !columns.isEmpty else { return nil }
-    let table = value.table?.snapshot
+    let table = value.table?.memorySnapshot
     let zone = ColumnOrigin.ofTimes(in: session.zone)
     func origin(of column: Vector) -> ColumnOrigin? {
       let same = columns.first { known in

@@ -101,7 +101,7 @@ package final class BatchAppend {
           let part = TableSnapshot(differentNames: names, columns: columns)
           return try table.columns(for: part, named: label, firstRow: firstRow)
         }
-        return try spilled?.append(to: table, arranged) ?? table.append(try arranged(try rows.all()))
+        return try spilled?.append(to: table, in: context, arranged) ?? table.append(try arranged(try rows.all()))
       case .series(let name):
         let utcColumns: Set<String> = Set(isUTC.filter(\.value).keys)
         if let spilled {

@@ -199,8 +199,7 @@ final class ScriptResponder: Sendable {
     var shown = value
     if let table = shown.segmentedTable, let page = try TablePage.read(table, rows, context) {
       shown = .table(page)
-    } else if let count = shown.table?.snapshot.rowCount ?? shown.vector?.count, rows.offset > 0 || rows.length < count
-    {
+    } else if let count = shown.table?.rowCount ?? shown.vector?.count, rows.offset > 0 || rows.length < count {
       let start = min(rows.offset, count)
       shown = try RowSelection.slice(shown, start, min(rows.length, count - start))
     } else if shown.heapKind == .resource || shown.heapKind == .function || shown.heapKind == .code {

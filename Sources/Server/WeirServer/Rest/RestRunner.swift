@@ -42,7 +42,7 @@ final class RestRunner: OutputSink {
     if value.heapKind == .resource, let packed = value.object as? any CompressedValue {
       return try columns(of: try packed.value(), declared, in: session)
     }
-    guard let table = try value.table?.snapshot ?? value.readableRows() else {
+    guard let table = try value.table.map({ try $0.allRows(upTo: $0.memorySnapshot) }) ?? value.readableRows() else {
       let isPlain = value.isScalar && value.function == nil && value.heapKind != .resource && !value.isVoid
       let values =
         if value.form == .vector, let vector = value.vector { vector.sharingHeader() } else {

@@ -23,8 +23,7 @@ struct WireCall {
       throw KernelError.value("the name of a function must be one line; a script takes no arguments")
     }
     self.init(body: "function\n\(function)\n\(values.count)\n1")
-    // Other sessions may change a table between the check and the end of the request.
-    arguments = values.map { value in value.cell.table.map { EmbeddedValue(.table(Table($0.snapshot))) } ?? value }
+    arguments = try values.map { EmbeddedValue(try $0.cell.copyForPeer()) }
     self.compresses = compresses
     for argument in arguments {
       do { try WireEncoder.check(argument.cell) } catch let error as KernelError where error.kind == .value {

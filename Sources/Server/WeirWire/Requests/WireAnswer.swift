@@ -21,9 +21,8 @@ package enum WireAnswer {
   /// - Throws: for a value that cannot be sent.
   package init(_ result: consuming Cell, to request: WireRequest) throws {
     let asDoubles = request.flags.contains(.decimalsAsDoubles)
-    // Other sessions may change a table between the check and the end of the answer.
-    let rows = result.table?.snapshot
-    var value = EmbeddedValue(rows.map { .table(Table($0)) } ?? result.copy())
+    var value = EmbeddedValue(try result.copyForPeer())
+    let rows = value.cell.table?.snapshot
     if let durations = result.vector, durations.rowType == .duration {
       // DolphinDB has no vector of DURATION, and Java cannot read one.
       let tuple = AnyVector(capacity: durations.count)

@@ -36,7 +36,7 @@ final class PositionColumns {
     let table: Cell = try target.latestRows()
     guard let stream = table.table, stream.kind.isStream else { return try add(try query(table), to: &found) }
     try stream.require(.read)
-    let rows: TableSnapshot = stream.snapshot
+    let rows: TableSnapshot = stream.memorySnapshot
     try add(try query(.table(try Table(names: rows.names, columns: rows.columns))), to: &found)
     // The rows of a quiet partition may have left the memory.
     var offset: Int = stream.firstOffsetOnDisk ?? .max

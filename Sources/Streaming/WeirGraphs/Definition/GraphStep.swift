@@ -72,7 +72,7 @@ struct GraphArgument {
   private static func collect(_ value: borrowing Cell, into words: inout NameCollector) throws {
     try ValueWalk.check()
     for item in value.code?.items ?? [] { words.visit(item.expression) }
-    let parts: [Vector?] = [value.vector, try value.dictionary?.values] + (value.table?.snapshot.columns ?? [])
+    let parts: [Vector?] = [value.vector, try value.dictionary?.values] + (value.table?.memorySnapshot.columns ?? [])
     for case let part? in parts where part.storage == .any {
       for index in 0..<part.count { try collect(part.cell(at: index), into: &words) }
     }

@@ -56,7 +56,7 @@ final class EntrySelection {
 
   /// Gives the rows their entries, and removes those whose entries are settled.
   func match(with letters: DeadLetters, in session: SessionContext) throws {
-    let firstInMemory: Int = letters.table?.cell.table?.snapshot.firstOffset ?? 0
+    let firstInMemory: Int = letters.table?.cell.table?.memorySnapshot.firstOffset ?? 0
     let texts: Set<String> = Set(rows.map(\.text))
     let hasTimes: Bool = rows.first?.time != nil
     // By the present name of the step, or by its stored name if it is gone, and the JSON.

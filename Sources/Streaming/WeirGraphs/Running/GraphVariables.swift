@@ -18,7 +18,7 @@ final class GraphVariables: Sendable {
   /// The types of a declared variable, and the columns of a table.
   static func layout(of value: EmbeddedValue) -> [String] {
     if let dictionary = value.cell.dictionary { return [dictionary.keyType.name, dictionary.valueType.name] }
-    guard let rows = value.cell.table?.snapshot else { return [] }
+    guard let rows = value.cell.table?.memorySnapshot else { return [] }
     return rows.names + rows.columns.map(Table.typeName) + (rows.key?.columns ?? [])
   }
 

@@ -83,7 +83,7 @@ extension Table {
   func readRetainedRows(
     at offsets: Range<Int>, in session: SessionContext, _ body: (Int, [Vector]) throws -> Void
   ) throws -> Bool {
-    let memory: TableSnapshot = snapshot
+    let memory: TableSnapshot = memorySnapshot
     let network: (any PublishingNetwork)? = session.site.network as? any PublishingNetwork
     let replica: ReplicaFiles? = try network?.describeReplica(self, at: session.site)?.files
     let firstRetained: Int = min(replica?.offsets.lowerBound ?? firstOffsetOnDisk ?? .max, memory.firstOffset)

@@ -15,13 +15,13 @@ extension StreamHub {
 
   /// - Throws: `.value` if a subscription could not begin at an offset. The leader decides that for a replicated table.
   package static func requireOffset(_ offset: Int, in table: Table) throws {
-    if offset >= 0, table.replicator == nil { _ = try firstOffset(offset, of: table, table.snapshot) }
+    if offset >= 0, table.replicator == nil { _ = try firstOffset(offset, of: table, table.memorySnapshot) }
   }
 
   /// The offset of the oldest row that a table, or this node's replica of it, still has.
   package static func firstAvailableOffset(of table: Table) throws -> Int {
     let stored: Int? = (table.replicator as? any ReplicaHistory)?.firstStoredOffset
-    return try firstOffset(MessageBlock.earliest, of: table, table.snapshot, stored: stored)
+    return try firstOffset(MessageBlock.earliest, of: table, table.memorySnapshot, stored: stored)
   }
 
   /// Takes a checkpoint of the pipeline of an engine, and waits for it.

@@ -246,10 +246,10 @@ final class PipelineOutputs: @unchecked Sendable {
     written.withLock { all in if !all.contains(where: { $0.table === table }) { all.append((table, offset)) } }
   }
 
-  /// Whether a keyed table has ever held fewer rows in memory than a replay would have written again.
+  /// Whether a keyed table has ever known the keys of fewer rows than a replay would have written again.
   func checkKeys() -> Bool {
     for (table, firstOffset) in writtenTables where table.key != nil {
-      let loaded: Int = (table.sink as? TablePersistence)?.loadedRows ?? .max
+      let loaded: Int = (table.sink as? TablePersistence)?.options.preCachedRows ?? .max
       if table.endOffset - min(table.rowCount, loaded) > firstOffset {
         hasForgottenKeys.store(true, ordering: .relaxed)
       }

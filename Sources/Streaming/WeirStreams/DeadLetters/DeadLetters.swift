@@ -93,7 +93,7 @@ package final class DeadLetters: @unchecked Sendable {
   package var offsets: Range<Int> {
     guard let stream = table?.cell.table else { return 0..<0 }
     let stored: Int? = stream.firstOffsetOnDisk ?? (stream.replicator as? any ReplicaHistory)?.firstStoredOffset
-    let first: Int = min(stored ?? .max, stream.snapshot.firstOffset)
+    let first: Int = min(stored ?? .max, stream.memorySnapshot.firstOffset)
     return first..<stream.endOffset
   }
 

@@ -92,7 +92,7 @@ final class EngineOutput {
 
   /// Whether the results go to a table that stores them without a conversion.
   func hasTypes(of core: any EngineCore) -> Bool {
-    table?.snapshot.columns.elementsEqual(core.resultColumns) { $0.scalarTag == $1.scalarTag } ?? false
+    table?.memorySnapshot.columns.elementsEqual(core.resultColumns) { $0.scalarTag == $1.scalarTag } ?? false
   }
 
   /// - Throws: `.shape` when a table has not a column for each result, `.type` when a column does not take the results.

@@ -20,7 +20,9 @@ extension StreamCatalog {
       try streamTable(call).purgeCache(by: try requiredPurge(call))
       return .missing
     },
-    Builtin("getStreamTableCacheOffset(streamTable)") { call in .long(try streamTable(call).snapshot.firstOffset) },
+    Builtin("getStreamTableCacheOffset(streamTable)") { call in
+      .long(try streamTable(call).memorySnapshot.firstOffset)
+    },
   ]
 
   /// The first argument.

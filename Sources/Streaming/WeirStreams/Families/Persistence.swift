@@ -12,15 +12,15 @@ extension StreamCatalog {
       try TableTransaction.requireNoStrictOne(toChange: "the files of a stream table")
       let (table, name) = (try streamTable(call), try call.string(1))
       let purge = try purge(call, usualRows: cacheRows)
-      let loadedRows = try call.number("preCache") ?? purge?.rowsMax
       var options = try persistenceOptions(call)
-      options.showsRetainedRows = try StreamCatalog.purge(call, usualRows: nil) == nil && call.number("preCache") == nil
+      options.showsRetainedRows = try StreamCatalog.purge(call, usualRows: nil) == nil
+      if !options.showsRetainedRows { options.preCachedRows = options.preCachedRows ?? purge?.rowsMax }
       let board = try PersistenceBoard.of(call.session)
       // The object that has the name now keeps it when the table cannot be persisted.
       try board.check(table, as: name)
       let isShared = call.session.shared.value(name)?.table === table
       try call.session.share(call[0], as: name)
-      do { try board.persist(table, as: name, options, purge: purge, loadedRows: loadedRows) } catch {
+      do { try board.persist(table, as: name, options, purge: purge) } catch {
         if !isShared { try call.session.removeShared(name) }
         throw error
       }
@@ -42,14 +42,14 @@ extension StreamCatalog {
       }
       // A cache without rows is none.
       let purge = try call.number("cacheSize") == 0 ? nil : try purge(call, usualRows: nil)
-      try PersistenceBoard.of(call.session).persist(
-        table, as: name, try persistenceOptions(call), purge: purge, loadedRows: try call.number("preCache"))
+      try PersistenceBoard.of(call.session).persist(table, as: name, try persistenceOptions(call), purge: purge)
       return .missing
     },
     Builtin("disableTablePersistence(table)") { call in
       try TableTransaction.requireNoStrictOne(toChange: "the files of a stream table")
       let table = try persistedTable(call)
       try table.require(.alter)
+      try table.loadRetainedRows()
       try PersistenceBoard.of(call.session).release(table)
       return .missing
     },
@@ -58,6 +58,7 @@ extension StreamCatalog {
       let (table, board) = (try streamTable(call), try PersistenceBoard.of(call.session))
       try table.require(.delete)
       if let persistence = table.sink as? TablePersistence {
+        try table.loadRetainedRows()
         try call.session.site.services.willRemove(persistence.target)
         try board.clear(table)
       } else {
@@ -82,7 +83,7 @@ extension StreamCatalog {
     },
   ]
 
-  /// `cacheSize` of a table that is shared and persisted.
+  /// The rows in memory of a table that is shared and persisted without a `cacheSize`.
   private static let cacheRows = 100_000
 
   private static let notPersisted = KernelError.value("The stream table is not persisted.")
@@ -102,6 +103,7 @@ extension StreamCatalog {
     options.isAsynchronous = try call.flag("asynWrite", default: true)
     options.delaysAnswers = try !call.flag("asynWrite", default: false)
     options.isCompressed = try call.flag("compress", default: true)
+    options.preCachedRows = try call.number("preCache").map { max(0, $0) }
     if let minutes = try call.number("retentionMinutes") {
       guard 0...PersistenceOptions.retentionMinutesMax ~= minutes else {
         throw call.invalid(call.index(of: "retentionMinutes"), "must be a number of minutes, got \(minutes)")
@@ -155,7 +157,7 @@ extension TablePersistence {
       isAsynchronous: options.isAsynchronous, isCompressed: options.isCompressed,
       retentionMinutes: options.retentionMinutes, directory: files.directory, workerNumber: queue?.workerNumber ?? 0,
       diskOffsets: files.offsets
-    ).dictionary(table.snapshot)
+    ).dictionary(table.memorySnapshot)
   }
 }
 
@@ -165,6 +167,6 @@ extension ReplicaDescription {
       lastLogIndex: lastLogIndex, raftGroup: raftGroup, tableID: tableID, isAsynchronous: false, isCompressed: true,
       retentionMinutes: retentionMinutes, directory: files?.directory ?? "", workerNumber: 0,
       diskOffsets: files?.offsets ?? 0..<0
-    ).dictionary(table.snapshot)
+    ).dictionary(table.memorySnapshot)
   }
 }

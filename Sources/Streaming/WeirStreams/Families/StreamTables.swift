@@ -85,11 +85,11 @@ private struct StreamListing {
     try status.add("shared", .bool) { row in flag(row.table.map { _ in row.isShared }) }
     try status.flag("persisted", \.isPersisted)
     try status.add("cachePurgeEnabled", .bool) { row in
-      flag(row.table.map { !row.isPersisted && $0.snapshot.dropsRows })
+      flag(row.table.map { !row.isPersisted && $0.memorySnapshot.dropsRows })
     }
     try status.flag("loaded") { $0.table != nil }
     try status.number("columns", .int) { $0.table?.columnNames.count }
-    try status.number("rowsInMemory") { $0.table?.rowCount }
+    try status.number("rowsInMemory") { $0.table?.memorySnapshot.rowCount }
     try status.number("totalRows") { $0.table?.endOffset }
     try status.number("memoryUsed") { row in try row.table.map { try MemorySize.bytes(.table($0)) } }
     return try status.table()

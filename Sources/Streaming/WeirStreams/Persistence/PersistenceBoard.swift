@@ -48,13 +48,9 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
 
   /// Keeps a table on disk from now on, and gives it the rows of earlier runs.
   ///
-  /// - Parameters:
-  ///   - purge: which rows go from memory when they are written; nil for none.
-  ///   - loadedRows: how many rows of earlier runs the table gets; nil for all.
+  /// - Parameter purge: which rows go from memory when they are written; nil for none.
   /// - Throws: `.value` for a table that has rows or is persisted, or without `persistenceDir`; `.io`.
-  func persist(
-    _ table: Table, as name: String, _ options: PersistenceOptions, purge: CachePurge?, loadedRows: Int?
-  ) throws {
+  func persist(_ table: Table, as name: String, _ options: PersistenceOptions, purge: CachePurge?) throws {
     try check(table, as: name)
     let directory = try directory(of: name)
     try monitor.withLock {
@@ -79,11 +75,12 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
       }
       let offsets = files.offsets
       try offsetFolder.cutAll(ofTable: name, below: offsets.upperBound)
+      let loadedRows: Int? = options.preCachedRows ?? (options.showsRetainedRows ? purge?.rowsMax : nil)
       let first = max(offsets.lowerBound, offsets.upperBound - (loadedRows ?? offsets.count))
       let rows = try files.rows(from: first, rowsWanted: .max)
       let queue = options.isAsynchronous ? try worker(for: name).open(files, name) : nil
       do {
-        let persistence = TablePersistence(name, options, files, queue, loadedRows: loadedRows)
+        let persistence = TablePersistence(name, options, files, queue)
         try table.resume(rows?.columns ?? [], from: first, purge: purge, keptBy: persistence)
       } catch {
         _ = queue?.close()

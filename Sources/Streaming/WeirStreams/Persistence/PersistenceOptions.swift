@@ -11,8 +11,10 @@ struct PersistenceOptions: Sendable {
   var delaysAnswers = true
   /// Whether rows are synced soon after their write, and before an answer. A given `flushMode` turns it off.
   var syncsSoon = true
-  /// Whether queries also read the rows that have left the memory.
+  /// Whether rows stay in the table when they leave the memory.
   var showsRetainedRows = false
+  /// The most rows of earlier runs that the table begins with; nil for all.
+  var preCachedRows: Int?
 
   /// A hundred years.
   static let retentionMinutesMax = 52_560_000

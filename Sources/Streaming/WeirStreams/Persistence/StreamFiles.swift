@@ -7,7 +7,6 @@ import WeirTables
 final class StreamFiles: @unchecked Sendable {
   // Unchecked: what changes is read and written under the monitor.
   let directory: String
-  let extremes: PartExtremes = PartExtremes()
   /// The offset of the first row that this process has added, or will add.
   let firstNewOffset: Int
   /// The time of the opening, in nanoseconds since 1970.

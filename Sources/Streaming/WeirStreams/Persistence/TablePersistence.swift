@@ -15,14 +15,12 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
   private let appends: AppendQueue?
   /// They include the rows in the queue.
   private let positions: Mutex<WritePositions>
-  /// The most rows that a restart brings back into memory; nil for all.
-  let loadedRows: Int?
+  let retainedCache: RetainedCache = RetainedCache()
   /// The steps that an acknowledgement waits for; nil for one that the options do not ask for.
   private let writing: LogFlush?
   private let syncing: LogFlush?
 
-  init(_ name: String, _ options: PersistenceOptions, _ files: StreamFiles, _ queue: WriteQueue?, loadedRows: Int?) {
-    self.loadedRows = loadedRows
+  init(_ name: String, _ options: PersistenceOptions, _ files: StreamFiles, _ queue: WriteQueue?) {
     (self.name, self.options, self.files, self.queue) = (name, options, files, queue)
     positions = Mutex(files.writtenPositions)
     appends = !options.isAsynchronous && options.syncsWrites ? AppendQueue() : nil
@@ -135,6 +133,24 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
   }
 }
 
+extension TablePersistence: RetainingSink {
+  var showsRetainedRows: Bool { options.showsRetainedRows }
+
+  var firstRetainedOffset: Int {
+    max(files.offsets.lowerBound, options.preCachedRows.map { files.firstNewOffset - $0 } ?? 0)
+  }
+
+  /// `write` waits for the queue before rows leave the memory, but a transaction reads its table before it writes.
+  var purgeLimit: Int { queue != nil && !TableTransaction.isRunning ? .max : files.offsets.upperBound }
+
+  func columns(at offsets: Range<Int>) throws -> [Vector] {
+    guard let rows = try files.rows(from: offsets.lowerBound, rowsWanted: offsets.count)?.clamped(to: offsets),
+      rows.offsets == offsets
+    else { throw MessageBlock.gone(offsets.lowerBound, first: offsets.upperBound) }
+    return rows.columns
+  }
+}
+
 /// The rows that a transaction adds to a persisted stream table. They are written at its end.
 private final class PendingRows: DeferredChange {
   private let table: Table
@@ -165,7 +181,7 @@ private final class PendingRows: DeferredChange {
     }
     for change in changes {
       try change.persistence.write(
-        try MessageBlock.joined(change.blocks), marks: change.marks, keeping: change.table.snapshot.firstOffset)
+        try MessageBlock.joined(change.blocks), marks: change.marks, keeping: change.table.memorySnapshot.firstOffset)
     }
   }
 }

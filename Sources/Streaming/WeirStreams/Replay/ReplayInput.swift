@@ -23,6 +23,9 @@ final class ReplayInput {
   let key: EmbeddedValue?
   let times: ReplayTimes
   private var sources: ArraySlice<DataSource> = []
+  /// The rows of a stream table that has some only on disk, and its parts that are not read yet.
+  private var retained: RetainedRows?
+  private var parts: Range<Int> = 0..<0
   private var loaded: ArraySlice<ReplayChunk> = []
   /// How many data sources are read at once.
   private let parallelLevel: Int
@@ -35,7 +38,11 @@ final class ReplayInput {
     in session: SessionContext
   ) throws {
     (self.key, self.times, self.parallelLevel, self.session) = (key, times, parallelLevel, session)
-    if let table = value.table {
+    if let rows = try value.table?.retainedRows() {
+      retained = rows
+      parts = 0..<rows.count
+      try loadPart()
+    } else if let table = value.table {
       loaded = [try ReplayChunk(try table.snapshotForQuery(), times)]
     } else if let sources = ReplayInput.sources(value) {
       self.sources = sources[...]
@@ -60,6 +67,8 @@ final class ReplayInput {
         if next < first.times.count { return first }
         loaded.removeFirst()
         next = 0
+      } else if !parts.isEmpty {
+        try loadPart()
       } else if !sources.isEmpty {
         try load(parallelLevel)
       } else {
@@ -70,11 +79,21 @@ final class ReplayInput {
 
   func advance(by count: Int) { next += count }
 
-  /// Reads all data sources.
+  /// Whether the next chunk goes on with the same table, so that rows of one time may lie in both.
+  var hasFurtherPart: Bool { retained != nil && (loaded.count > 1 || !parts.isEmpty) }
+
+  /// Reads all parts and data sources.
   /// - Returns: the chunks that are not replayed yet.
   func loadAll() throws -> ArraySlice<ReplayChunk> {
+    while !parts.isEmpty { try loadPart() }
     while !sources.isEmpty { try load(parallelLevel) }
     return loaded
+  }
+
+  private func loadPart() throws {
+    guard let retained, let part = parts.popFirst() else { return }
+    let rows = TableSnapshot(differentNames: retained.shape.names, columns: try retained.part(part))
+    loaded.append(try ReplayChunk(rows, times))
   }
 
   private func load(_ count: Int) throws {

@@ -45,10 +45,15 @@ struct ReplayOrder {
     var time = Int64.max
     for input in inputs { if let chunk = try input.chunk() { time = min(time, chunk.times[input.next]) } }
     for (place, input) in inputs.enumerated() {
-      guard let chunk = try input.chunk() else { continue }
-      while input.next < chunk.times.count, chunk.times[input.next] <= time {
-        waiting.append(Row(input: place, chunk: chunk, index: input.next))
-        input.advance(by: 1)
+      while let chunk = try input.chunk() {
+        while input.next < chunk.times.count, chunk.times[input.next] <= time {
+          waiting.append(Row(input: place, chunk: chunk, index: input.next))
+          input.advance(by: 1)
+        }
+        // The rows of a single input keep their order anyway, and may all have the same time.
+        guard input.next == chunk.times.count, input.hasFurtherPart, inputs.count > 1 || !sortColumns.isEmpty else {
+          break
+        }
       }
     }
     if waiting.count > 1, !sortColumns.isEmpty { waiting = try sorted(waiting) }

@@ -156,7 +156,7 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
 
   /// The first of the wanted rows, or all of them.
   private func read(_ wanted: Range<Int>, oldest: MessageBlock?) throws -> MessageBlock {
-    let rows = table.snapshot
+    let rows = table.memorySnapshot
     if wanted.lowerBound >= rows.firstOffset { return MessageBlock(rows, wanted, columnCount: rows.names.count) }
     if let oldest, oldest.offsets.contains(wanted.lowerBound) { return oldest.clamped(to: wanted) }
     if let history = table.replicator as? any ReplicaHistory,

@@ -248,7 +248,7 @@ final class ElementNode: PartNode {
     let container = try target.node.eval(frame)
     let position = try index.node.eval(frame)
     let element = try readCell(container, position, frame)
-    if let name = position.stringValue, let columns = container.table?.snapshot {
+    if let name = position.stringValue, let columns = container.table?.memorySnapshot {
       columnName = columns.columnIndex(name).map { columns.names[$0] }
     }
     return element

@@ -202,7 +202,7 @@ final class DestructureAction: Action {
         }
         return .vector(matrix.column(index))
       case .table:
-        let rows = value.unsafeObject(as: Table.self).snapshot.rowCount
+        let rows = value.unsafeObject(as: Table.self).rowCount
         guard rows == targets.count else {
           throw KernelError.shape("\(targets.count) variables cannot take the \(rows) rows")
         }

@@ -48,16 +48,20 @@ final class ShowAction: Action {
   let node: Node
   /// Whether the value only confirms a call, as the topic of `subscribeTable` does. It stays out of CSV and JSON.
   let isReceipt: Bool
+  /// Whether the value is the argument that a built-in such as `append!` has changed; see `Function.answer`.
+  private let isChange: Bool
 
-  init(_ node: Node, isReceipt: Bool = false) {
+  init(_ node: Node, isReceipt: Bool = false, isChange: Bool = false) {
     self.node = node
     self.isReceipt = isReceipt
+    self.isChange = isChange
     super.init(span: node.span)
   }
 
   override func run(_ frame: Frame) throws -> Completion {
     let value = try node.eval(frame)
     guard !value.isMissing, !(value.isNothing && node.isCall) else { return .normal }
+    if isChange, value.table?.hasRowsOnDisk == true { return .normal }
     if isReceipt, (frame.session.output as? any ShellOutput)?.isForPrograms == true { return .normal }
     // A call that returns a table, an engine or a stream graph for further calls does not display it.
     if node.isCall, value.heapKind == .resource, value.rowTarget != nil || value.object is any MethodReceiver {
@@ -78,7 +82,7 @@ final class ShowAction: Action {
           try frame.session.output.show(value, in: frame.session)
         }
       } else {
-        try frame.session.output.show(value, in: frame.session)
+        try RetainedRowScope.run { try frame.session.output.show(value, in: frame.session) }
       }
     } catch { throw placed(error) }
     return .normal

@@ -194,6 +194,10 @@ final class ForAction: Action {
         throw KernelError.type(
           "`for` needs a pair, vector, matrix, table or dictionary, got \(ValueDescription.short(value))")
       }
+      if let all = try table.retainedRows() {
+        let dictionaries = try RowDictionaries(names: all.shape.names)
+        return LoopCursor(count: all.rowCount) { .dictionary(try dictionaries.row(0, of: try all.rows($0..<$0 + 1))) }
+      }
       return LoopCursor(count: table.snapshot.rowCount) { try Indexing.read(.table(table), .long($0)) }
     }
   }

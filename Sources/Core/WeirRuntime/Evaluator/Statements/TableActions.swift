@@ -39,7 +39,7 @@ final class CreateTableAction: Action {
     do {
       let table = try Table(names: columns.map(\.name), columns: try columns.map { try $0.nulls(0) })
       if let lastingName, frame.session.storesTables, !frame.session.site.settings.isReadOnly {
-        try frame.session.makeStoredTable(lastingName, like: table.snapshot, ifNotExists: ifNotExists)
+        try frame.session.makeStoredTable(lastingName, like: table.memorySnapshot, ifNotExists: ifNotExists)
         return .normal
       }
       if let lastingName {
