@@ -4,8 +4,8 @@ import WeirTables
 // Values that share nothing, or as little as is wanted.
 extension StandardCatalog {
   static let copies: [Builtin] = [
-    Builtin("copy(obj)") { call in call[0].copiedForAssignment() }.onRows(.copying),
-    Builtin("deepCopy(obj)") { call in try call[0].deepCopy() }.onRows(.copying),
+    Builtin("copy(obj)") { call in try call[0].independentCopy(isDeep: false) }.onRows(.copying),
+    Builtin("deepCopy(obj)") { call in try call[0].independentCopy(isDeep: true) }.onRows(.copying),
     Builtin("tupleSum(X)") { call in
       guard let tuple = call[0].tuple else { throw call.expected(0, "a tuple") }
       return try naming(call.name) { try TupleSum.of(tuple) }
