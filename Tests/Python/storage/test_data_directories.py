@@ -166,6 +166,31 @@ def test_a_directory_with_other_files_keeps_its_mode(tmp_path):
     assert mode("project") == 0o755
 
 
+@pytest.mark.parametrize("kind", WRITERS)
+def test_new_folders_are_private_in_an_open_directory(tmp_path, kind):
+    (tmp_path / "project").mkdir()
+    (tmp_path / "project/accounts.csv").touch()
+    assert run("--home", "project", "-c", WRITERS[kind]) == ""
+    assert {mode(path) for path in (tmp_path / "project").rglob("*") if path.is_dir()} == {0o700}
+    run("--home", "project", "-c", 'mkdir("project/reports")')
+    assert (mode("project"), mode("project/reports")) == (0o755, 0o755)
+
+
+def test_existing_folders_keep_their_modes(tmp_path):
+    run("--home", "project", "-c", PARTITIONED)
+    for path in "project", "project/dfs", "project/dfs/hr":
+        os.chmod(path, 0o755)
+    run("--home", "project", "-c", PARTITIONED.replace("hr", "pay"))
+    assert [mode(f"project/{path}") for path in ("", "dfs", "dfs/hr", "dfs/pay")] == [0o755, 0o755, 0o755, 0o700]
+
+
+def test_a_group_that_may_read_the_directory_can_read_its_new_folders():
+    run("--home", "home", "-c", SERIES)
+    os.chmod("home", 0o750)
+    run("--home", "home", "-c", PARTITIONED)
+    assert (mode("home"), mode("home/dfs"), mode("home/dfs/hr")) == (0o750, 0o755, 0o755)
+
+
 def test_backups_are_private(tmp_path):
     for name in "empty", "shared":
         (tmp_path / name).mkdir()

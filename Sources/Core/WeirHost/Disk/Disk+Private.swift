@@ -11,6 +11,14 @@ extension Disk {
     try closeToOthers(path)
   }
 
+  /// The permission bits of a directory. A disk in memory has no other accounts.
+  package func permissions(of directory: String) throws(HostError) -> Int {
+    guard isLocal else { return 0o700 }
+    var status: stat = stat()
+    guard stat(LocalDisk.native(directory), &status) == 0 else { throw .last("read the status of", directory) }
+    return Int(status.st_mode & 0o777)
+  }
+
   /// Takes all permissions on a directory from the group and from other accounts.
   /// - Returns: whether the mode has changed. Only the owner can change it, and some file systems have none.
   @discardableResult

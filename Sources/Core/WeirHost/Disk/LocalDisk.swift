@@ -108,7 +108,8 @@ package final class LocalDisk: Disk {
   }
 
   package func makeDirectory(_ path: String) throws(HostError) {
-    try changeEntries("make directory", [path]) { mkdir(LocalDisk.native(path), 0o777) }
+    let mode: mode_t = PrivateFolders.covers(path) ? 0o700 : 0o777
+    try changeEntries("make directory", [path]) { mkdir(LocalDisk.native(path), mode) }
     // A directory of this name may have been synced and removed.
     guard durableDirectories.withLock({ !$0.isEmpty }) else { return }
     let made = try canonical(path)

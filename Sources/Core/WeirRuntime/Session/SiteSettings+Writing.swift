@@ -14,8 +14,9 @@ extension SiteSettings {
     let (home, notify) = (directory, self.notify)
     let names: [String] = ["persistenceDir", "persistenceOffsetDir", "marketHolidayDir", "spillDir"]
     let configured: [String] = names.compactMap { configuration.values[$0] }
+    let folders: PrivateFolders = PrivateFolders()
     let own: WriteWatch = WriteWatch(below: home) { () throws(HostError) in
-      guard try PrivateHome.prepare(home, configured: configured, on: disk) else { return }
+      guard try PrivateHome.prepare(home, configured: configured, folders, on: disk) else { return }
       notify("weir: the data directory '\(home)' is now private to its owner; `chmod` opens it again for other readers")
     }
     return [own]
