@@ -26,7 +26,7 @@ RESERVE_BYTES = 256 << 10
 
 @pytest.fixture
 def server(tmp_path: Path) -> Iterator[SmallServer]:
-    with SmallServer(tmp_path, settings="enableRetention=true") as small:
+    with SmallServer(tmp_path) as small:
         yield small
 
 

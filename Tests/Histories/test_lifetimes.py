@@ -1,8 +1,8 @@
 """Random histories of tables with `ttl` in simulated time, with restarts, kills, flushes and changing settings.
 
 The rules are those of TDengine's manual. A table is dropped `ttl` days after its creation, or with `ttlChangeOnWrite`
-after its last change. One that was created without `enableRetention` counts from the first start with that setting.
-That start is taken from the real clock, which these simulations never reach.
+after its last change. A start with that setting begins all lifetimes again. That start is taken from the real clock,
+which these simulations never reach.
 """
 
 import random
@@ -16,13 +16,15 @@ HOUR = 3_600_000
 START = 1_704_067_200_000
 NAMES = ["a", "b", "c", "n"]  # `n` is a normal table, and the others are children
 OPERATIONS = {"create": 3, "insert": 3, "alter": 2, "delete": 1, "drop": 0.5, "wait": 5, "flush": 1, "restart": 2}
-SETTINGS = [{}, {"enableRetention": "true"}, {"enableRetention": "true", "ttlChangeOnWrite": "true"}]
+SETTINGS = [{}, {"ttlChangeOnWrite": "true"}]
+# Only the process that writes drops tables.
+TAKE_LOCK = "create database if not exists d"
 
 
 @dataclass
 class Table:
     days: int
-    start: int | None
+    start: int
     rows: int = 0
 
 
@@ -52,10 +54,7 @@ class LifetimeHistory:
         return True
 
     def finish(self) -> None:
-        if self.settings:
-            self.tables = {
-                n: t for n, t in self.tables.items() if not t.days or self.now < t.start + t.days * 24 * HOUR
-            }
+        self.tables = {n: t for n, t in self.tables.items() if not t.days or self.now < t.start + t.days * 24 * HOUR}
         names = self.run("select table_name from information_schema.ins_tables where db_name = 'd';").data
         found = {name: self.run(f"exec count(*) from {name};").data for (name,) in names}
         if found != (wanted := {name: table.rows for name, table in self.tables.items()}):
@@ -70,7 +69,7 @@ class LifetimeHistory:
         days, is_insert = chance.randrange(4), name != "n" and chance.random() < 0.5
         head = f"{name} {'(ts timestamp, v int)' if name == 'n' else 'using m tags (1)'} ttl {days}"
         self.run(f"insert into {head} values (0, 0);" if is_insert else f"create table {head};")
-        self.tables[name] = Table(days, self.now if self.settings else None, int(is_insert))
+        self.tables[name] = Table(days, self.now, int(is_insert))
 
     def insert(self, name: str, chance: random.Random) -> None:
         row = self.tables[name].rows
@@ -105,11 +104,11 @@ class LifetimeHistory:
         self.now += chance.choice([0, 30]) * HOUR
         self.process.options = ("--simulate-at", str(self.now))
         self.process.restart(kill=chance.random() < 0.5, settings=self.settings)
-        self.run("use d;")
+        self.run(f"{TAKE_LOCK}; use d;")
         # Changes were not followed before `ttlChangeOnWrite`, so all lifetimes begin again with it.
         restarts = "ttlChangeOnWrite" in self.settings and "ttlChangeOnWrite" not in before
         for table in self.tables.values():
-            if self.settings and (restarts or table.start is None):
+            if restarts:
                 table.start = int(time.time() * 1000)
 
 
@@ -121,12 +120,11 @@ def test_a_simulated_clock_drops_no_table_that_the_real_clock_keeps():
     count = "exec count(*) from information_schema.ins_tables where db_name = 'd'"
     with Process() as weir:
         weir.run("create database d; create table d.t (ts timestamp, v int) ttl 1;")
-        assert "enableRetention=true" in weir.notices()
         for options in [("--simulate",), ("--simulate-at", str(int(time.time() * 1000) + 100 * 24 * HOUR)), ()]:
             weir.options = options
-            weir.restart(settings=SETTINGS[1])
+            weir.restart()
             waited = f"sleep({200 * HOUR if options else 0})"
-            assert [answer.data for answer in weir.run(count, f"{waited}; {count}")] == [1, 1]
+            assert [answer.data for answer in weir.run(f"{TAKE_LOCK}; {count}", f"{waited}; {count}")] == [1, 1]
 
 
 def test_a_start_in_the_simulated_past_shortens_no_ttl():
@@ -137,11 +135,11 @@ def test_a_start_in_the_simulated_past_shortens_no_ttl():
             for options in [("--simulate-at", str(START + HOUR)), (), ()]:
                 weir.options = options
                 weir.restart(settings=SETTINGS[1])
-                assert weir.run(count, flush)[0].data == 1
+                assert weir.run(f"{TAKE_LOCK}; {count}", flush)[0].data == 1
 
 
 def test_an_idle_process_drops_tables():
-    with Process({"enableRetention": "true", "ttlUnit": 1}) as weir:
+    with Process({"ttlUnit": 1}) as weir:
         weir.run("create database d; create table d.t (ts timestamp, v int) ttl 2; insert into d.t values (1, 1);")
         weir.run("flush database d;")
         (segment,) = weir.directory.glob("home/series/*.segment")
@@ -152,7 +150,7 @@ def test_an_idle_process_drops_tables():
 
 
 def test_a_failed_drop_does_not_keep_the_tables_of_other_databases():
-    with Process(SETTINGS[1], options=("--simulate-at", str(START))) as weir:
+    with Process(options=("--simulate-at", str(START))) as weir:
         weir.run("create database a; create stable a.m (ts timestamp, v int) tags (g int);")
         weir.run("insert into a.c using a.m tags (1) ttl 1 values (1, 1); flush database a;")
         weir.run("create database b; create table b.t (ts timestamp, v int) ttl 1;")
@@ -163,7 +161,7 @@ def test_a_failed_drop_does_not_keep_the_tables_of_other_databases():
         weir.options = ("--simulate-at", str(START + 25 * HOUR))
         weir.restart()
         names = "exec table_name from information_schema.ins_tables where db_name in ('a', 'b')"
-        assert weir.run(names)[0].data == ["c"]
+        assert weir.run(f"{TAKE_LOCK}; {names}")[0].data == ["c"]
         assert "cannot be applied now" in weir.notices()
         segment.write_bytes(content)
         assert weir.run(f"sleep(11000); {names}")[0].data == []

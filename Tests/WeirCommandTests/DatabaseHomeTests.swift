@@ -15,7 +15,7 @@ import WeirHost
     try first.expect("\n3\r\nweir> ")
 
     let second = try Executable.prompt(["--home", home], columns: 200)
-    second.type("existsDatabase(\"dfs://days\")\n")
+    second.type("dropDatabase(\"dfs://days\")\n")
     try second.expect("another process \(first.child ?? 0) uses the home directory '\(home)'")
     try second.expect("weir> ")
 

@@ -67,7 +67,8 @@ import WeirHost
   @Test func deltasAndARetentionPolicyOpenWhole() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/deltas'")
     #expect(try sandbox.run("unpack \(folder)/home.tar.gz") == "")
-    #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
+    #expect(try sandbox.run("weir \(folder)/read.dos 2>notices | diff \(folder)/expected.txt -") == "")
+    #expect(try sandbox.run("cat notices").contains("the retention policy of dfs://keys is inactive"))
   }
 
   /// The first start reads the owner from the journal, and the second from the image.

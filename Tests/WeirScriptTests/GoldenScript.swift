@@ -28,7 +28,7 @@ struct GoldenScript {
   let simulationSeed: UInt64?
   /// The zone that a first line `// zone: Europe/Berlin` names: clocks of the session show its time.
   let zone: String?
-  /// The configuration that lines such as `// setting: enableRetention=true` give.
+  /// The configuration that lines such as `// setting: spillThreshold=1e-6` give.
   let configuration: String
 
   init(_ text: String) {

@@ -155,6 +155,8 @@ import WeirRuntime
       let life = try Life(disk)
       let found = try life.shown("use d; exec sum(v) from st")
       #expect(found == "300007" || (found == "7" && !isDone), "step \(last)")
+      // Only a writer removes the files of an unfinished load.
+      try life.run("create database if not exists d")
       #expect(try disk.list("/home/series").count { $0.contains(".") } == (found == "7" ? 1 : 3), "step \(last)")
       guard isWhole else { continue }
       try life.run("insert into u1 values (1001, 10) (5, 0); delete from u2 where ts < 1006")

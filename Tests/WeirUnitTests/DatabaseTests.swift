@@ -316,7 +316,8 @@ import WeirTables
     let memory = MemoryDisk()
     let first = DatabaseTests.catalog(memory)
     _ = try first.make(DatabaseTests.directory, levels: [PartitionScheme(.value, DatabaseTests.ints([1]))])
-    let error = #expect(throws: KernelError.self) { try DatabaseTests.catalog(memory).exists(DatabaseTests.directory) }
+    #expect(try DatabaseTests.catalog(memory).exists(DatabaseTests.directory))
+    let error = #expect(throws: KernelError.self) { try DatabaseTests.catalog(memory).drop(DatabaseTests.directory) }
     #expect(error?.text.contains("uses the home directory '/home/weir'") == true)
     let reader = DatabaseCatalog(DatabaseHome("/home/weir", on: memory, isReadOnly: true))
     #expect(try reader.exists(DatabaseTests.directory))

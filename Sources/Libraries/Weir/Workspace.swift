@@ -31,7 +31,7 @@ public final class Workspace: Sendable {
   /// - Parameters:
   ///   - home: the directory of databases; nil for that of the command, `$WEIR_HOME` or `~/.local/share/weir`.
   ///     With `":memory:"`, all databases end with the workspace.
-  ///   - isReadOnly: whether scripts may change no database. Then another process may use the same directory.
+  ///   - isReadOnly: whether scripts may change no database. Reading takes no lock of the directory either way.
   ///   - moduleDirectories: where `use` looks for modules, in this order.
   ///   - configuration: lines `name=value`, as in a file for the command's option `--config`.
   ///   - messages: called on any thread with what belongs to no running script, such as the prints and errors of
@@ -59,7 +59,10 @@ public final class Workspace: Sendable {
       try configuration.applyToProcess()
       return configuration
     }
-    try WeirError.catching { try settings.requireCompleteHome(on: host.disk) }
+    try WeirError.catching {
+      try settings.requireCompleteHome(on: host.disk)
+      try RetentionUpgrade(settings, on: host.disk).readSetting()
+    }
     for warning in settings.configuration.warnings { messages("weir: \(warning)") }
     self.init(settings, moduleDirectories: moduleDirectories, on: host)
   }

@@ -22,14 +22,12 @@ def random_settings(chance: Random, policy: str) -> tuple[dict, dict]:
         settings["enableQueryPlanner"] = "false"
     if chance.random() < 0.5:
         settings["streamLogFileSize"] = 300
-    if chance.random() < 0.5:
-        settings["enableRetention"] = "true"
     return settings, {"WEIR_THREADS": chance.choice([1, 2, 4])}
 
 
-def start_again(state: State, kill: bool, **required: str) -> None:
+def start_again(state: State, kill: bool) -> None:
     settings, environment = random_settings(state.chance, state.policy)
-    state.process.restart(kill, settings | required, environment)
+    state.process.restart(kill, settings, environment)
     state.has_dump, state.handles = False, {}
     state.tables = {address: table for address, table in state.tables.items() if table.kind not in ("keyed", "shared")}
     state.setup = [opening(variable, table) for (variable, name), table in state.tables.items() if not name]

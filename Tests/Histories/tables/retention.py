@@ -3,7 +3,6 @@
 import time
 from datetime import date, timedelta
 
-from tables import physical
 from tables.schemes import Level
 from tables.state import State, pick
 from tables.verdicts import Refusal
@@ -37,16 +36,12 @@ def set_retention(state: State) -> bool:
         return False
     levels, cutoff = state.databases[path].levels, state.chance.choice(CUTOFFS)
     index = next((index for index, level in enumerate(levels) if level.role == "day"), 0)
-    level, is_enabled = levels[index], "enableRetention" in state.process.settings
+    level = levels[index]
     is_valid = path.startswith("dfs://") and level.role == "day" and level.kind != "SEQ" and not level.by_month
     verdict = Refusal("the database is not partitioned by days") if not is_valid else None
     state.judge(state.attempt(_setting(path, cutoff, index), [path])[0].error, verdict)
     if not is_valid:
         return True
-    if not is_enabled:
-        state.verify()
-        physical.start_again(state, kill=False, enableRetention="true")
-        state.attempt("", [path], queries=0)
     for name in state.names_in(path):
         table = state.tables[path, name]
         places = table.partitions if table.partitioning else []

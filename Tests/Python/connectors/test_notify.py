@@ -160,12 +160,13 @@ def test_a_held_stream_catches_up(server, receiver, tmp_path, ending):
 def test_a_script_leaves_its_events_to_the_next_process(receiver, tmp_path):
     options = [*allowing(tmp_path, receiver.port), "--home", "home"]
     printed(tmp_path, TABLES + stream(receiver.url, PAUSE) + insert(1), *options)
-    # A process without the setting, and one that only reads, keep them.
-    printed(tmp_path, "select * from p.d", "--home", "home")
+    # A process without the setting, and those that only read, keep them.
+    printed(tmp_path, "create database if not exists p", "--home", "home")
     receiver.start()
     printed(tmp_path, "select * from p.d", "--read-only", *options)
-    assert receiver.events == []
     printed(tmp_path, "select * from p.d", *options)
+    assert receiver.events == []
+    printed(tmp_path, "create database if not exists p", *options)
     assert values(receiver.wait(1)) == [1]
 
 

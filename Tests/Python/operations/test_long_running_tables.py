@@ -8,7 +8,8 @@ import pytest
 
 from conftest import BINARY
 
-ENABLED = "enableRetention=true"
+# Only the process that writes drops what has expired.
+WRITE = 'n = addValuePartitions(database("dfs://d"), [today() + 1]);'
 # A time zone in which it is about noon, so that no test meets midnight.
 HOURS_WEST = datetime.now(timezone.utc).hour - 12
 DAYS = """db = database("dfs://d", VALUE, [today()])
@@ -113,42 +114,48 @@ def test_the_symbol_file_of_an_mvcc_table_forgets_deleted_rows(tmp_path, stateme
 
 
 def test_partitions_expire_in_a_band_of_ten_days(tmp_path):
-    assert numbers(weir(tmp_path, f"{DAYS} setRetentionPolicy(db, 720); {DROPPED}", ENABLED)) == list(range(31, 41))
+    assert numbers(weir(tmp_path, f"{DAYS} setRetentionPolicy(db, 720); {DROPPED}")) == list(range(31, 41))
     assert len([path for path in (tmp_path / "home/dfs").glob("*/*") if path.is_dir()]) == 36
 
 
+def store_policy(folder, days):
+    """Stores a policy at a simulated time at which nothing has expired."""
+    weir(folder, DAYS)
+    weir(folder, f'setRetentionPolicy(database("dfs://d"), {days * 24})', options=["--simulate"])
+
+
 def test_the_first_check_waits_for_the_end_of_a_transaction(tmp_path):
-    weir(tmp_path, DAYS + "setRetentionPolicy(db, 10 * 24)")
-    run = weir(tmp_path, f'transaction {{ found = existsDatabase("dfs://d") }}; {DROPPED}', ENABLED)
+    store_policy(tmp_path, 10)
+    locking = 'def f() { return 1 }; transaction { addFunctionView(f); runScript("x = 1") };'
+    run = weir(tmp_path, locking + DROPPED)
     assert run.stderr == "" and numbers(run) == list(range(11, 21))
 
 
-def test_a_policy_waits_for_the_setting(tmp_path):
-    run = weir(tmp_path, f"{DAYS} setRetentionPolicy(db, 240); {DROPPED}")
-    assert numbers(run) == [] and "enableRetention=true" in run.stderr
+@pytest.mark.parametrize("write", [WRITE + DROPPED, WRITE], ids=["before the next statement", "at the end"])
+def test_a_stored_policy_deletes_when_a_process_writes(tmp_path, write):
+    store_policy(tmp_path, 10)
     assert numbers(weir(tmp_path, DROPPED)) == []
-    assert numbers(weir(tmp_path, DROPPED, ENABLED, ["--read-only"])) == []
-    assert numbers(weir(tmp_path, DROPPED, ENABLED)) == list(range(11, 21))
+    assert numbers(weir(tmp_path, write)) == (list(range(11, 21)) if DROPPED in write else [])
+    assert numbers(weir(tmp_path, DROPPED)) == list(range(11, 21))
 
 
 def test_a_simulated_clock_drops_only_what_the_real_one_would(tmp_path):
     """The simulated band moves from the ages 43 to 52 down to 25 to 34. The real one has 31 to 40."""
-    weir(tmp_path, DAYS + "setRetentionPolicy(db, 720)")
+    store_policy(tmp_path, 30)
     start = (datetime.now(timezone.utc) - timedelta(days=12)).strftime("%Y.%m.%dT%H:%M:%S")
-    script = f"print({DROPPED} + ' -1'); sleep(18 * 86400000); print({DROPPED})"
-    assert numbers(weir(tmp_path, script, ENABLED, ["--simulate", "--simulate-at", start])) == [-1, *range(31, 41)]
+    script = f"{WRITE} print({DROPPED} + ' -1'); sleep(18 * 86400000); print({DROPPED})"
+    assert numbers(weir(tmp_path, script, options=["--simulate", "--simulate-at", start])) == [-1, *range(31, 41)]
 
 
-@pytest.mark.parametrize(
-    ("before", "after"), [("", ENABLED), (ENABLED, ENABLED + "\nttlChangeOnWrite=true")], ids=["first", "new rule"]
-)
-def test_a_ttl_counts_from_the_real_time_of_a_simulated_start(tmp_path, before, after):
-    count = "print(exec count(*) from information_schema.ins_tables where db_name = 'd');"
-    weir(tmp_path, "create database d; create table d.t (ts timestamp, v int) ttl 1", before, ["--simulate"])
+def test_a_ttl_counts_from_the_real_time_of_a_simulated_start(tmp_path):
+    count = """create database if not exists d;
+        print(exec count(*) from information_schema.ins_tables where db_name = 'd');"""
+    weir(tmp_path, "create database d; create table d.t (ts timestamp, v int) ttl 1", options=["--simulate"])
     month = f"{count} sleep(15 * 86400000); flush database d; sleep(15 * 86400000); {count}"
-    assert numbers(weir(tmp_path, month, after, ["--simulate"])) == [1, 1]
-    assert numbers(weir(tmp_path, count, after)) == [1]
-    assert numbers(weir(tmp_path, f"sleep(1000); {count}", after + "\nttlUnit=1")) == [0]
+    rule = "ttlChangeOnWrite=true"
+    assert numbers(weir(tmp_path, month, rule, ["--simulate"])) == [1, 1]
+    assert numbers(weir(tmp_path, count, rule)) == [1]
+    assert numbers(weir(tmp_path, f"sleep(1000); {count}", rule + "\nttlUnit=1")) == [0]
 
 
 def test_tags_stay_with_their_tables_while_thousands_come_and_go(tmp_path):
@@ -171,7 +178,7 @@ def test_hours_expire_at_a_later_level(tmp_path):
         t = db.createPartitionedTable(rows, `t, `id`hour).append!(rows)
         plain = db.createDimensionTable(rows, `plain).append!(rows)
         setRetentionPolicy(db, 5, 1); print(concat(sort(exec age from t), " "), exec count(*) from plain)"""
-    assert numbers(weir(tmp_path, script, ENABLED)) == [0, 300, 4]
+    assert numbers(weir(tmp_path, script)) == [0, 300, 4]
 
 
 @pytest.mark.parametrize(
@@ -187,7 +194,6 @@ def test_hours_expire_at_a_later_level(tmp_path):
 )
 def test_an_invalid_policy_is_rejected(tmp_path, arguments, words):
     script = f'db = database("dfs://d", VALUE, [today()]); setRetentionPolicy({arguments})'
-    assert words in weir(tmp_path, script, ENABLED, status=1).stderr
     assert words in weir(tmp_path, script, status=1).stderr
 
 

@@ -132,7 +132,7 @@ def test_prometheus_itself(server: Server) -> None:
 
 
 def test_ttl_drops_the_tables_of_points_whoever_asks_next(server: Server) -> None:
-    (server.directory / "weir.cfg").write_text("enableRetention=true\nttlUnit=1\n")
+    (server.directory / "weir.cfg").write_text("ttlUnit=1\n")
     server.start("--config", "weir.cfg", password="long secret")
     server.rows('createUser("ann", "annsword1"); create database other')
     assert server.request("/influxdb/v1/write?db=d&ttl=1", "pod,name=a v=1\npod,name=b v=2").status == 204

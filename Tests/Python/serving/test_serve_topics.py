@@ -152,7 +152,7 @@ def test_a_database_with_meta_and_streams(server: Server) -> None:
 
 
 def test_the_end_of_a_ttl_is_a_drop(server: Server) -> None:
-    (server.directory / "weir.cfg").write_text("enableRetention=true\nttlUnit=1\n")
+    (server.directory / "weir.cfg").write_text("ttlUnit=1\n")
     fill(server.start("--config", "weir.cfg"))
     server.rows("create topic everything with meta as database d")
     meta = Consumer(server, "everything")

@@ -117,7 +117,8 @@ def test_a_script_with_a_module_neither_needs_nor_takes_the_lock(tmp_path, serve
     assert lock.read_text() == holder
     serve("start.dos")
     assert run("-c", "use myFees; fee()") == "3"
-    refusal = run("-c", "exec v from plant.meter", status=1)
+    assert run("-c", "exec v from plant.meter") == "[7]"
+    refusal = run("-c", "insert into plant.meter values (now, 8)", status=1)
     assert "another process" in refusal and "--home :memory:" in refusal
     assert run("--home", ":memory:", "-c", SERIES) == ""
 
@@ -189,6 +190,11 @@ def test_a_group_that_may_read_the_directory_can_read_its_new_folders():
     os.chmod("home", 0o750)
     run("--home", "home", "-c", PARTITIONED)
     assert (mode("home"), mode("home/dfs"), mode("home/dfs/hr")) == (0o750, 0o755, 0o755)
+
+
+def test_a_server_locks_the_default_directory_at_its_start(serve):
+    server, _ = serve()
+    assert f"another process {server.pid}" in run("-c", PARTITIONED, status=1)
 
 
 def test_backups_are_private(tmp_path):

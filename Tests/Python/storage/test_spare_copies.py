@@ -229,7 +229,8 @@ def test_damage_between_opening_and_writing_spoils_no_spare(database: str, folde
     run(CREATE.replace("dfs://m", database))
     opening = OPEN.replace("dfs://m", database)
     damage = f"f = file('{folder}/database.manifest', 'r+'); f.seek(30); f.writeLine('XX'); f.close()\n"
-    run(opening + damage + "delete from t where day = 1")
+    # A delete that finds no row takes the lock and writes nothing. The next write does not read the manifest again.
+    run(opening + "delete from t where day = -1\n" + damage + "delete from t where day = 1")
     succeed("recover", "home" if database == "dfs://m" else "local", "new")
     query = "exec v from t"
     assert (

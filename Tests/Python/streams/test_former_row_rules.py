@@ -34,7 +34,7 @@ def totals(*targets):
 
 @pytest.mark.parametrize("flush", ["", "flush database d;"])
 def test_only_later_statements_get_the_new_rules(run, flush, tmp_path):
-    assert run(flush, *totals("sums", "held")) == (["[2,2]", "[]"], "")
+    assert run("create database if not exists d;" + flush, *totals("sums", "held")) == (["[2,2]", "[]"], "")
     # Release 0.7.0 rejects this mark as that of a newer release.
     assert [b"weirmap6" in path.read_bytes()[:64] for path in tmp_path.glob("series/journal*.log")] == [True]
     # The latest stored row of `b` is at 13000, and `c` has none.

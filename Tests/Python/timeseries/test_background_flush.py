@@ -123,7 +123,7 @@ def test_a_drop_during_a_flush_frees_its_files(tmp_path: Path) -> None:
 
 
 def test_a_query_that_drops_an_expired_table_does_not_wait_for_a_flush(tmp_path: Path) -> None:
-    (tmp_path / "weir.cfg").write_text(BUDGET + "enableRetention=true\n")
+    (tmp_path / "weir.cfg").write_text(BUDGET)
     journal = 'print(concat(exec filename from files("home/series") where filename like "journal%"));'
     script = DEFINITIONS + "sleep(2 * 86400000);" + Statements(0).fill() + "alter table ballast ttl 1;"
     script += "print(exec count(*) from information_schema.ins_tables where table_name = 'ballast');"

@@ -85,7 +85,7 @@ package struct CommandOption: Sendable {
         + "or else $XDG_DATA_HOME/weir or ~/.local/share/weir"),
     CommandOption(
       kind: .readOnly, names: ["--read-only"], operand: .none,
-      summary: "open the data directory read-only, so that another process can use it at the same time"),
+      summary: "refuse every write to the data directory"),
     CommandOption(
       kind: .stay, names: ["--stay"], operand: .none,
       summary: "keep subscriptions, engines and jobs running after the script has ended, until Ctrl-C"),

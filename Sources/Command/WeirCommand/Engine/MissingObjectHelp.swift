@@ -24,8 +24,7 @@ struct MissingObjectHelp {
     // The lists are not filtered by privileges.
     guard !AccessGate.isActive, let last = words.last else { return nil }
     do {
-      if isTable, try session.timeSeries?.outlines().contains(where: { $0.tables.contains { $0.name == last } }) != true
-      {
+      if isTable, session.timeSeries?.databases(withTable: last).isEmpty != false {
         return try hint(forTable: last, isExplained: error.hint != nil)
       }
       if error.cause == .missing(.database) {
@@ -45,15 +44,15 @@ struct MissingObjectHelp {
     let start: [String] = words.prefix(2).map { $0.lowercased() }
     let isUse: Bool = words.count == 2 && start[0] == "use"
     guard isUse || words.count == 3 && start == ["drop", "table"], let name = words.last else { return nil }
-    let series = try session.timeSeries?.outlines() ?? []
     if isUse {
+      let series = try session.timeSeries?.outlines() ?? []
       let names: [String] = Array(Set(series.map(\.name) + createdDatabases(before: error.span)))
       guard names.isEmpty else { return choice(name, names, "time-series databases") }
       return
         "there are no time-series databases; `create database \(name)` creates one, and `--home DIR` opens stored ones"
     }
-    if let database = series.first(where: { $0.tables.contains { $0.name == name } }) {
-      return "the time-series database `\(database.name)` has such a table: `drop table \(database.name).\(name)`"
+    if let database = session.timeSeries?.databases(withTable: name).first {
+      return "the time-series database `\(database)` has such a table: `drop table \(database).\(name)`"
     }
     if let database = try session.databases.all().first(where: { $0.tableNames.contains(name) }) {
       return "to drop the stored table, write `dropTable(database(\"\(database.directory)\"), \"\(name)\")`"
@@ -113,7 +112,10 @@ struct MissingObjectHelp {
     }
     guard !isExplained else { return nil }
     let names: [String] = SessionInspection(session: session).tables().map(\.name)
+    // The time-series databases are not opened for a name that may be misspelt.
+    let hasSeries: Bool = try session.host.disk.exists(FilePath.join(session.site.settings.directory, "series"))
     return (names.isEmpty ? "" : list(names, "tables") + "; ")
+      + (hasSeries ? "a time-series table needs its database, as in `db.\(name)`; " : "")
       + "`getDFSTables()` lists stored tables, `loadTable(\"dfs://db\", \"t\")` loads one, "
       + "and `loadText(\"t.csv\")` reads a file"
   }

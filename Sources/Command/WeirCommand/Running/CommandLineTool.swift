@@ -88,6 +88,7 @@ package struct CommandLineTool: Sendable {
       if settings.isPlain { site.configuration.executionMode = .plain }
       try site.configuration.applyToProcess()
       try site.requireCompleteHome(on: host.disk)
+      try RetentionUpgrade(site, on: host.disk).readSetting()
       return nil
     } catch let error as KernelError {
       streams.report("weir: \(error.text)")

@@ -135,11 +135,10 @@ extension CommandLineTool {
     let server = WorkspaceServer(engine.session.site, resources, moduleDirectories: modules, nodePorts: nodePorts)
     let isEnding = EndRequest()
     server.console = .builtIn(version: version)
-    // The reserve is made when the home is open, which may be in the start script.
+    // A temporary home gets its reserve at its first write.
     engine.session.site.databases.home.reserve.require()
-    // The default home is opened at its first use, so that servers which store nothing can run side by side.
-    if !site.isInMemory, request.settings.home ?? HomeDirectory.named != nil || plan != nil {
-      _ = try engine.session.site.databases.home.open()
+    if !site.isInMemory {
+      try engine.session.site.lockHome()
       if !site.isReadOnly {
         try engine.session.site.databases.home.coverManifests()
         engine.session.site.databases.home.reserve.require()
@@ -150,7 +149,7 @@ extension CommandLineTool {
       {
         streams.report("weir: the time-series databases cannot be used: \(error)")
       }
-      engine.session.site.retention.start(at: engine.session.site)
+      engine.session.site.followHomeLock()
     }
     if let plan, let nodePorts { try plan.start(for: engine.session, nodePorts) }
     return interrupts.whileCalling({

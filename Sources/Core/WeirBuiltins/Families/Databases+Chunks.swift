@@ -69,12 +69,9 @@ extension StandardCatalog {
     let cold = call.has(3) && !call[3].isVoid ? try call.int(3) : nil
     let policy = RetentionPolicy(hours: try call.int(1), level: try call.int(2, default: 0), hoursToColdVolume: cold)
     let site = call.session.site
-    guard site.settings.configuration.enablesRetention else {
-      try database.setRetention(policy)
-      return call.warn(["no partition expires without the setting `enableRetention=true`"])
-    }
     try call.warnOfIgnored(["hoursToColdVolume"], "there are no cold volumes")
     try database.setRetention(policy)
+    site.retention.startTimer(at: site)
     try call.session.databases.dropExpiredPartitions(of: database, by: site.host.clock)
   }
 

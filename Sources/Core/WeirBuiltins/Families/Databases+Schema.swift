@@ -5,6 +5,7 @@ import WeirTables
 /// What `schema` tells of databases and tables on disk.
 enum DatabaseSchema {
   static func dictionary(_ database: Database) throws -> DictionaryObject {
+    try database.refresh()
     var entries = SchemaEntries()
     entries.add("databaseDir", .string(database.directory))
     try addLevels(database, &entries)
@@ -20,8 +21,8 @@ enum DatabaseSchema {
   }
 
   static func dictionary(_ table: DatabaseTable) throws -> DictionaryObject {
-    let definition = table.definition
     let shape = try table.columnShape()
+    let definition = table.definition
     var entries = SchemaEntries()
     entries.add("engineType", .string(table.database.engine))
     if table.database.hasPrimaryKeys {

@@ -84,6 +84,7 @@ package enum DatabasePaths {
   package static func database(_ call: borrowing Call, _ index: Int) throws -> Database {
     if let handle = call[index].databaseHandle {
       guard let database = handle.database else { throw call.expected(index, "a database on disk") }
+      try database.refresh()
       return database
     }
     return try call.session.databases.database(try call.string(index))

@@ -32,15 +32,18 @@ extension StandardCatalog {
       guard let kind = TradingCalendar.Kind(rawValue: try call.string(2, default: "holidayDate")) else {
         throw call.invalid(2, "must be 'holidayDate' or 'tradingDate'")
       }
+      try call.session.site.lockHome()
       try TradingCalendars.add(TradingCalendar(name, kind, days: try marketDates(call, 1)))
       return .missing
     }.callable(by: .operators.when { TradingCalendars.isBuiltIn(try $0.string(0)) }),
     Builtin("updateMarketHoliday(marketName, holiday)") { call in
+      try call.session.site.lockHome()
       let calendar = try naming(call.name) { try TradingCalendars.named(try call.string(0)) }
       try TradingCalendars.update(calendar, days: try marketDates(call, 1))
       return .missing
     }.callable(by: .operators),
     Builtin("deleteMarketHoliday(marketName)") { call in
+      try call.session.site.lockHome()
       try naming(call.name) { try TradingCalendars.remove(try TradingCalendars.named(try call.string(0))) }
       return .missing
     }.callable(by: .operators),

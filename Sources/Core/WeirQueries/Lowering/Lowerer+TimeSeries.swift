@@ -143,7 +143,9 @@ extension Lowerer {
   package func lowerKnownTimeSeriesTable(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
     let isKnown =
       knowsTimeSeriesTable(name)
-      || usedDatabase.flatMap { session.timeSeries?.databases(withTable: name).contains($0) } == true
+      || usedDatabase.flatMap { used in
+        session.timeSeries.map { $0.hasDatabase(used) { false } && $0.databases(withTable: name).contains(used) }
+      } == true
     return isKnown ? lowerTimeSeriesTable(Expression(.name(Name(name)), span: span), scope) : nil
   }
 

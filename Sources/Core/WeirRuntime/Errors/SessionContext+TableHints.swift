@@ -1,9 +1,7 @@
 import WeirSyntax
 
 extension SessionContext {
-  /// Adds a hint to the error of an unknown table that a time-series database has.
-  ///
-  /// The search opens the databases, so it is made only for a name after `from`, `join` or `into`.
+  /// Adds a hint to the error of an unknown table that an open time-series database has.
   package func hintingAtDatabase(_ error: ScriptError) -> ScriptError {
     guard error.kind == .name, error.cause == .unknownName, let source = sources[error.span] else {
       return error

@@ -60,6 +60,9 @@ package final class FunctionViews: Sendable {
     }
   }
 
+  /// Makes the next access read the files again, which another process may have written.
+  func reload() { known.withLock { $0 = nil } }
+
   private func inventory(_ disk: any Disk) -> Inventory { Inventory(of: FilePath.parent(of: directory), on: disk) }
 
   static func files(in directory: String, on disk: any Disk) throws -> [String] {
@@ -404,7 +407,9 @@ extension SessionContext {
   }
 
   /// An administrator may change all function views, and a user with `VIEW_OWNER` those that are new or the user's.
+  /// It takes the lock of the data directory first, so that the change sees the views of other processes.
   fileprivate func requireControl(ofView name: String, by function: String) throws {
+    try site.lockHome()
     guard !isAdministrator else { return }
     let identity = principal.identity
     guard site.users.hasRight("VIEW_OWNER", to: name, for: identity) else {

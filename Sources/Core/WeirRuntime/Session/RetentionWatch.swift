@@ -3,18 +3,23 @@ import WeirHost
 import WeirStorage
 import WeirTables
 
-/// Drops the expired partitions of a site's `dfs://` databases under `enableRetention`: when the site first uses its
-/// databases, and then at the start of every hour.
+/// Drops the expired partitions of a site's `dfs://` databases: once after the process has locked their home, and then
+/// at the start of every hour. A process that only reads drops nothing. Without a policy there is no timer.
 package final class RetentionWatch: Sendable {
   private struct State {
-    var isStarted = false
+    var hasTimer = false
     var isStopped = false
     /// The local hour of the latest check.
     var hour: Int64 = 0
     var timer: (any SteppedTask)?
+    /// The databases whose inactive policies have had their notice.
+    var reported: Set<String> = []
   }
 
   private let state = Mutex(State())
+  private let isStarted = Atomic(false)
+  /// Whether the first check has begun.
+  private let hasChecked = Atomic(false)
   /// Whether a check runs in the background.
   private let isChecking = Atomic(false)
 
@@ -22,20 +27,49 @@ package final class RetentionWatch: Sendable {
   /// The time between two looks at a clock that can be set.
   private static let stepMilliseconds = 60_000
 
-  /// Runs the first check and starts the timer, unless that was done before or the setting is off.
-  package func start(at site: Site) {
-    guard site.settings.configuration.enablesRetention, !site.settings.isReadOnly else { return }
-    // A transaction cannot change a database, so the first check waits for a use outside of it.
-    do { try TableTransaction.refuse(changesOf: "a database") } catch { return }
-    let clock = site.host.clock
+  /// Looks for policies at the first use of the databases. A later write may take the lock in a handler or in an
+  /// endless loop, and then only the timer runs a check.
+  func start(at site: Site) {
+    guard !site.settings.isReadOnly, !isStarted.exchange(true, ordering: .relaxed) else { return }
+    // The statement that uses the databases, or the first check, reports why they cannot be listed.
+    guard let policies = try? (site.settings.commonDatabases ?? site.databases).retentionPolicies(), !policies.isEmpty
+    else { return }
+    startTimer(at: site)
+    let keepsOldOnes: Bool = (try? RetentionUpgrade(site.settings, on: site.host.disk).keepsPolicies()) ?? true
+    for (directory, policy) in policies where policy.activity != .active {
+      if policy.activity == .inactive || !keepsOldOnes { reportInactive(directory, site.settings) }
+    }
+  }
+
+  /// Runs the first check, if the process has the lock by now.
+  func checkOnce(at site: Site) {
+    // A text that runs within a write or a transaction leaves the check to a later statement.
+    guard !hasChecked.load(ordering: .relaxed), let databases = site.lockedDatabases, !TableTransaction.isRunning,
+      !databases.isWrittenByThisTask, !hasChecked.exchange(true, ordering: .relaxed)
+    else { return }
+    if check(databases, site.host, site.settings) { startTimer(at: site) }
+  }
+
+  /// Ends the timer. The last statement may have taken the lock, so the first check may still be owed.
+  func finish(at site: Site) {
+    state.withLock { state in
+      state.isStopped = true
+      return state.timer.take()
+    }?.wake()
+    checkOnce(at: site)
+  }
+
+  /// Called when a database has a policy. A node also starts the timer of its controller, which outlives it.
+  package func startTimer(at site: Site) {
+    if let controller = site.settings.controller?() { controller.retention.startTimer(at: controller) }
+    let hour = site.host.clock.localNanoseconds().flooredDivision(by: Self.hourNanoseconds)
     let isFirst = state.withLock { state in
-      guard !state.isStarted, !state.isStopped else { return false }
-      state.isStarted = true
-      state.hour = clock.localNanoseconds().flooredDivision(by: Self.hourNanoseconds)
+      guard !state.hasTimer, !state.isStopped else { return false }
+      state.hasTimer = true
+      state.hour = hour
       return true
     }
     guard isFirst else { return }
-    Self.check(site.settings.commonDatabases ?? site.databases, clock, site.settings.notify)
     do {
       let timer = try site.host.threads.startSteps(name: "weir retention", stackBytes: sessionStackBytes) {
         [weak site] in site.flatMap { $0.retention.step(at: $0) }
@@ -44,46 +78,59 @@ package final class RetentionWatch: Sendable {
     } catch { site.settings.notify("weir: partitions do not expire in the background: \(error)") }
   }
 
-  func stop() {
-    state.withLock { state in
-      state.isStopped = true
-      return state.timer.take()
-    }?.wake()
-  }
-
   /// Starts a check in a new hour. It gets a task of its own, because a step must not wait for writers.
   private func step(at site: Site) -> Deadline? {
-    let (clock, notify) = (site.host.clock, site.settings.notify)
-    let now = clock.localNanoseconds()
+    let (host, settings) = (site.host, site.settings)
+    let now = host.clock.localNanoseconds()
     let hour = now.flooredDivision(by: Self.hourNanoseconds)
     guard let last = state.withLock({ $0.isStopped ? nil : exchange(&$0.hour, with: hour) }) else { return nil }
-    if last != hour, !isChecking.exchange(true, ordering: .acquiring) {
-      let databases = site.settings.commonDatabases ?? site.databases
+    if last != hour, let databases = site.lockedDatabases, !isChecking.exchange(true, ordering: .acquiring) {
       do {
-        _ = try site.host.threads.start(name: "weir retention", stackBytes: sessionStackBytes) { [self] in
-          Self.check(databases, clock, notify)
+        _ = try host.threads.start(name: "weir retention", stackBytes: sessionStackBytes) { [self] in
+          check(databases, host, settings)
           isChecking.store(false, ordering: .releasing)
         }
       } catch {
         isChecking.store(false, ordering: .releasing)
-        notify("weir: expired partitions stay until the next hour: \(error)")
+        settings.notify("weir: expired partitions stay until the next hour: \(error)")
       }
     }
     let milliseconds = Int(((hour + 1) * Self.hourNanoseconds - now + 999_999) / 1_000_000)
-    return Deadline(milliseconds: clock.canBeSet ? min(milliseconds, Self.stepMilliseconds) : milliseconds)
+    return Deadline(milliseconds: host.clock.canBeSet ? min(milliseconds, Self.stepMilliseconds) : milliseconds)
   }
 
   /// A failure in one database does not keep the others from being checked.
-  private static func check(_ databases: DatabaseCatalog, _ clock: any Clock, _ notify: (String) -> Void) {
+  /// - Returns: false if no database has a policy.
+  @discardableResult
+  private func check(_ databases: DatabaseCatalog, _ host: Host, _ settings: SiteSettings) -> Bool {
     func report(_ error: any Error, _ place: String) {
-      notify("weir: the expired partitions of \(place) stay until the next hour: \(ScriptError(error, at: .none).text)")
+      let reason: String = ScriptError(error, at: .none).text
+      settings.notify("weir: the expired partitions of \(place) stay until the next hour: \(reason)")
     }
+    // The databases of a node lie in the home of its controller.
+    let upgrade = RetentionUpgrade(settings.controller?()?.settings ?? settings, on: databases.home.disk)
+    upgrade.record()
     do {
-      for directory in try databases.directories(withRetention: true) {
-        do { try databases.dropExpiredPartitions(of: try databases.database(directory), by: clock) } catch {
-          report(error, directory)
-        }
+      let policies = try databases.retentionPolicies()
+      for (directory, policy) in policies {
+        do {
+          let database: Database = try databases.database(directory)
+          if policy.activity == .undecided { try database.decideRetention(isActive: try upgrade.keepsPolicies()) }
+          if database.retention?.activity == .inactive { reportInactive(directory, settings) }
+          try databases.dropExpiredPartitions(of: database, by: host.clock)
+        } catch { report(error, directory) }
       }
-    } catch { report(error, "all databases") }
+      return !policies.isEmpty
+    } catch {
+      report(error, "all databases")
+      return true
+    }
+  }
+
+  private func reportInactive(_ directory: String, _ settings: SiteSettings) {
+    guard state.withLock({ $0.reported.insert(directory).inserted }) else { return }
+    settings.notify(
+      "weir: the retention policy of \(directory) is inactive, because it was stored without `enableRetention=true`; "
+        + "it deletes nothing until `setRetentionPolicy` sets it again")
   }
 }

@@ -160,6 +160,7 @@ extension SessionContext {
         leases.end()
         warnOfLosses()
       }
+      site.followHomeLock()
       try site.services.settle()
       synchronizeVectors()
       if AccessGate.isActive { checkHeldTables() }

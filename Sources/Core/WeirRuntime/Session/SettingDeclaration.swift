@@ -69,9 +69,6 @@ package struct SettingDeclaration: Sendable {
     Self(
       "allowMissingPartitions", "false",
       "Whether a write discards the rows that lie outside of the partition scheme, instead of failing."),
-    Self(
-      "enableRetention", "false",
-      "Whether `setRetentionPolicy` drops expired partitions, and TDengine's `ttl` drops expired tables."),
   ]
 
   private static let streams = [

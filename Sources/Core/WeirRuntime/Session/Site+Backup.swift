@@ -24,10 +24,12 @@ extension Site {
   }
 
   /// Lets a copy serve as the home. A failure is reported again by the first write.
+  /// In a watched directory, the list of the copy's files stays until that write.
   static func prepareHome(_ settings: SiteSettings, on disk: any Disk) {
     let folder = BackupFolder(settings.directory, on: disk)
     guard (try? folder.exists()) == true else { return }
-    do { try folder.prepareForUse(isReadOnly: settings.isReadOnly) } catch { settings.notify("weir: \(error)") }
+    let keepsList: Bool = settings.isReadOnly || settings.isWatched(on: disk)
+    do { try folder.prepareForUse(isReadOnly: keepsList) } catch { settings.notify("weir: \(error)") }
   }
 }
 

@@ -40,6 +40,8 @@ package final class Site: Sendable {
   private let catalog = Mutex<DatabaseCatalog?>(nil)
   private let reachable = Mutex<(any SiteNetwork)?>(nil)
   private let closed = Atomic(false)
+  /// Whether the function views and the calendars have been reloaded since the home was locked.
+  private let hasReloaded = Atomic(false)
   /// The last stored property, because it has to be released after the others.
   private let leakCheck = LeakCheck()
 
@@ -91,6 +93,7 @@ package final class Site: Sendable {
   /// Ends the services, and then the logs of the `dfs://` tables to which they may have written.
   package func finish(isWanted: Bool) -> [ScriptError] {
     let failures: [ScriptError] = services.finish(isWanted: isWanted)
+    retention.finish(at: self)
     catalog.withLock { $0 }?.closeLogs()
     return failures
   }
@@ -100,7 +103,6 @@ package final class Site: Sendable {
   /// session, or a job that has not stopped yet, may keep the site itself.
   package func close() {
     schedules.removeAll()
-    retention.stop()
     jobs.cancelAll()
     let failures = host.threads.asTask { finish(isWanted: false) }
     for failure in failures { settings.notify("weir: \(failure.text)") }
@@ -120,6 +122,35 @@ package final class Site: Sendable {
       catalog = opened
       return opened
     }
+  }
+
+  /// The catalog of the `dfs://` databases that the sessions use, if this process has locked their home.
+  var lockedDatabases: DatabaseCatalog? {
+    (settings.commonDatabases ?? catalog.withLock { $0 }).flatMap { $0.home.isLocked ? $0 : nil }
+  }
+
+  /// Whether no other process can write the home. That of a node is a part of the home of its controller.
+  package var hasHomeLock: Bool { settings.controller != nil || catalog.withLock { $0?.home.isLocked == true } }
+
+  /// Takes the lock of the home for a write. With `--read-only` it does nothing.
+  /// - Throws: `.io` when another process has the lock.
+  package func lockHome() throws {
+    if settings.controller == nil { _ = try databases.home.open() }
+    reloadOnceLocked()
+  }
+
+  /// Does the work that has waited for the lock of the home. Called before each statement at the top level of a script,
+  /// because the write that takes the lock holds other locks.
+  package func followHomeLock() {
+    reloadOnceLocked()
+    retention.checkOnce(at: self)
+  }
+
+  private func reloadOnceLocked() {
+    guard !hasReloaded.load(ordering: .acquiring), hasHomeLock else { return }
+    functionViews.reload()
+    calendars.reload()
+    hasReloaded.store(true, ordering: .releasing)
   }
 }
 

@@ -7,15 +7,18 @@ extension SiteSettings {
     (persistenceDirectory.map { [(.persistence, $0)] } ?? []) + [(.streamlog, offsetDirectory)]
   }
 
-  /// Returns the watches that make the directories private at their first write, whichever store writes first.
-  /// The nodes of a served cluster need none, because their folders lie in the directory of the controller.
+  /// The nodes of a served cluster need no watches, because their folders lie in the directory of the controller.
+  func isWatched(on disk: any Disk) -> Bool { disk.isLocal && !isReadOnly && controller == nil }
+
+  /// Returns the watches that prepare the directories at their first write, whichever store writes first.
   package func watchDirectories(on disk: any Disk) -> [WriteWatch] {
-    guard disk.isLocal, !isReadOnly, controller == nil else { return [] }
+    guard isWatched(on: disk) else { return [] }
     let (home, notify) = (directory, self.notify)
     let names: [String] = ["persistenceDir", "persistenceOffsetDir", "marketHolidayDir", "spillDir"]
     let configured: [String] = names.compactMap { configuration.values[$0] }
     let folders: PrivateFolders = PrivateFolders()
     let own: WriteWatch = WriteWatch(below: home) { () throws(HostError) in
+      try BackupFolder(home, on: disk).removeList()
       guard try PrivateHome.prepare(home, configured: configured, folders, on: disk) else { return }
       notify("weir: the data directory '\(home)' is now private to its owner; `chmod` opens it again for other readers")
     }

@@ -121,8 +121,8 @@ package struct Configuration: Sendable {
   package private(set) var closeWaitMilliseconds = 10_000
   /// Whether the rules of the planner rewrite queries: `enableQueryPlanner`.
   package private(set) var plansQueries = true
-  /// Whether `setRetentionPolicy` and `ttl` delete data: `enableRetention`.
-  package private(set) var enablesRetention = false
+  /// The setting `enableRetention` of earlier releases, which only `RetentionUpgrade` reads; nil if it is not set.
+  private(set) var enabledRetention: Bool?
   /// Whether `shell` runs commands: `enableShellFunction`.
   package private(set) var enablesShell = false
   /// The most memory that the process may hold, in GB: `maxMemSize`.
@@ -254,7 +254,7 @@ package struct Configuration: Sendable {
         }
       case "enableQueryPlanner": plansQueries = try flag()
       case "enableShellFunction": enablesShell = try flag()
-      case "enableRetention": enablesRetention = try flag()
+      case "enableRetention": enabledRetention = try flag()
       case "logLevel":
         guard let level = ProcessLog.Level.allCases.first(where: { $0.name == value }) else {
           throw KernelError.value(

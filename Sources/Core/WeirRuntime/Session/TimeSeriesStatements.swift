@@ -10,7 +10,7 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
 
   /// Whether there is a time-series database of this name, as it is or in small letters. A name without backquotes
   /// has to be passed in small letters.
-  /// - Parameter isModule: whether the name may mean a module. The answer then does not lock the data directory.
+  /// - Parameter isModule: whether the name may mean a module. Damaged databases then count as none.
   func hasDatabase(_ name: String, isModule: () -> Bool) -> Bool
 
   /// Changes whenever a database is created or dropped.
@@ -22,7 +22,7 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
   /// Whether the database in use has a table of this name, which is read as by `hasDatabase`.
   func hasTable(_ name: String, in session: SessionContext) -> Bool
 
-  /// The names of the databases that have a table or view of this name.
+  /// The names of the databases that have a table or view of this name. It opens no database.
   func databases(withTable name: String) -> [String]
 
   /// Whether a query has no clauses that only ordinary queries know. Any other query reads the tables as ordinary ones.

@@ -163,6 +163,9 @@ package struct BackupFolder {
   package func prepareForUse(isReadOnly: Bool) throws {
     guard try exists() else { return }
     if try disk.exists(own("commit")) { try withExtendedLifetime(try lock()) { try complete() } }
-    if !isReadOnly, try disk.exists(own("files")) { try disk.remove(own("files")) }
+    if !isReadOnly { try removeList() }
   }
+
+  /// Removes the list of files from a copy that is about to be written as a home.
+  package func removeList() throws(HostError) { if try disk.exists(own("files")) { try disk.remove(own("files")) } }
 }

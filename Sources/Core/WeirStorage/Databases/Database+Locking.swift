@@ -3,7 +3,7 @@ import WeirTables
 
 // The locking protocol. A statement takes its locks from the top: the directory of backups, names of tables, tables,
 // partitions. With names and tables it takes a shared lock on their database, which only a drop takes exclusively.
-// Readers take none.
+// Readers take none. A writer first takes its database and its tables over from other processes.
 extension Database {
   var resource: LockManager.Resource { .database(ObjectIdentifier(self)) }
 
@@ -21,12 +21,14 @@ extension Database {
   /// Runs `body` while no other statement creates, drops, renames or replaces tables with these names.
   /// - Parameter isExclusive: whether `body` does so itself.
   func holding(names: [String], isExclusive: Bool, _ body: () throws -> Void) throws {
+    if isExclusive { try takeOver() }
     let resources = Set(names.map { LockManager.Resource.name($0, in: ObjectIdentifier(self)) })
     try holding(isExclusive ? LockClaims(exclusive: resources) : LockClaims(shared: resources), .unlimited, body)
   }
 
   /// Runs `body` as the only writer of some tables.
   func holding(tables: [DatabaseTable], _ body: () throws -> Void) throws {
+    for table in tables { try table.takeOver() }
     try holding(LockClaims(exclusive: Set(tables.map(\.resource))), .limited) {
       for table in tables { try table.requireThere() }
       try body()
@@ -46,6 +48,7 @@ extension DatabaseTable {
   }
 
   private func holdingColumns(_ body: () throws -> Void) throws {
+    try takeOver()
     try database.holding(LockClaims(shared: [resource]), .limited) {
       try requireThere()
       try body()

@@ -120,6 +120,9 @@ extension Database {
         return false
       }
       guard try disk.list(path).contains(where: Sweep.isManifestOfTable) else { return false }
+      // Another process may just have finished a new database, or have begun to make one after a drop.
+      if try disk.exists(FilePath.join(path, droppedName)) { return false }
+      if try disk.exists(manifest) { return true }
       throw KernelError(
         .io,
         "the file '\(manifest)' is missing, but tables of the database are there: restore it from a copy",
@@ -209,7 +212,7 @@ private struct Sweep {
 
   /// Whether a directory without tables lies in an open local database, where a script may just have made it.
   private func mayBeOfUser(_ directory: String) throws(HostError) -> Bool {
-    guard database?.lock != nil else { return false }
+    guard database?.isInHome == false else { return false }
     return try highestTable(directory, isTop: false) == 0
   }
 

@@ -28,8 +28,13 @@ package final class Database: Sendable {
   var locks: LockManager { home.locks }
   var entropy: any Entropy { home.entropy }
   var reserve: DiskReserve { home.reserve }
-  /// Of a local database; one under the home directory lives by that one's.
-  let lock: (any FileLock)?
+  /// A database of the home directory lives by that one's lock. A local database has its own.
+  let isInHome: Bool
+  private let lock: Mutex<(any FileLock)?>
+  /// Whether the state was read or made under the lock. Until then it follows the manifest: see `DatabaseHome`.
+  private let owned: Atomic<Bool>
+  /// The `stamp` of the manifest before it was read last.
+  private let knownStamp: Mutex<[UInt8]>
   let home: DatabaseHome
 
   enum Phase {
@@ -38,12 +43,26 @@ package final class Database: Sendable {
     case present, dropped
   }
 
+  /// Opens an existing database, and takes no lock.
+  convenience init(opening place: DatabasePlace, home: DatabaseHome) throws {
+    let isOwned: Bool = place.isInHome && home.isLocked
+    let manifest: String = FilePath.join(place.path, Database.manifestName)
+    let stamp: [UInt8] = isOwned ? [] : try Database.stamp(of: manifest, on: home.disk)
+    self.init(place, try DatabaseState(reading: manifest, on: home.disk), .present, home: home, lock: nil)
+    owned.store(isOwned, ordering: .releasing)
+    knownStamp.withLock { $0 = stamp }
+  }
+
   init(_ place: DatabasePlace, _ state: DatabaseState, _ phase: Phase, home: DatabaseHome, lock: (any FileLock)?) {
     self.phase = Mutex(phase)
     // Files in the directory of a new database may belong to readers of a dropped one.
     isSwept = Atomic(phase == .draft || home.isReadOnly)
     (directory, path, disk) = (place.directory, place.path, home.disk)
-    (isReadOnly, newValues, self.home, self.lock) = (home.isReadOnly, home.newValues, home, lock)
+    (isReadOnly, newValues, self.home) = (home.isReadOnly, home.newValues, home)
+    isInHome = place.isInHome
+    self.lock = Mutex(lock)
+    owned = Atomic(phase == .draft)
+    knownStamp = Mutex([])
     self.state = Mutex(state)
   }
 
@@ -66,6 +85,7 @@ package final class Database: Sendable {
     directory.hasPrefix(DatabasePlace.scheme) ? "/" + directory.dropFirst(DatabasePlace.scheme.count) : directory
   }
 
+  /// Calls `takeOver` for a change.
   /// - Throws: `.immutable` where the home directory is only read, `.unsupported` inside of a transaction, which could
   ///   not take the change back.
   func requireWritable() throws {
@@ -73,6 +93,7 @@ package final class Database: Sendable {
     if isReadOnly {
       throw KernelError(.immutable, "\(directory) cannot be changed: the home directory is only read (--read-only)")
     }
+    try takeOver()
   }
 
   package var isDropped: Bool { phase.withLock { $0 == .dropped } }
@@ -101,25 +122,83 @@ package final class Database: Sendable {
   /// What a partition's directory calls the files of a table.
   static func folder(of table: Int) -> String { "\(table).table" }
 
-  /// What another process has written meanwhile, where this one only reads.
-  func refresh() throws {
-    guard isReadOnly else { return }
-    let next = try DatabaseState(reading: FilePath.join(path, Database.manifestName), on: disk)
-    state.withLock { if next.number > $0.number { $0 = next } }
-  }
-
   var current: DatabaseState { state.withLock { $0 } }
 
-  /// Reads the newest version of a table from the disk.
-  /// - Parameter known: an earlier result, which is returned if its log has not changed.
-  func readVersion(of table: Int, known: DatabaseTableVersion? = nil) throws -> DatabaseTableVersion {
-    // Another process may be adding a record to the log, or replacing the log by a manifest.
-    for _ in 0..<(isReadOnly ? 20 : 0) {
-      var version: DatabaseTableVersion = try DatabaseTableVersion(beforeLogOf: table, current, in: path, on: disk)
-      guard let log = logPath(of: table, in: version) else { return version }
+  // MARK: Following other processes
+
+  var isOwned: Bool { owned.load(ordering: .acquiring) }
+
+  /// Takes the lock, and reads what other processes have written. With `--read-only` it does nothing.
+  /// - Throws: `.io` when another process has the lock, `.name` when one has dropped the database.
+  func takeOver() throws {
+    guard !isOwned, !isReadOnly else { return }
+    // A lock would make the directory of a dropped database again.
+    try refresh()
+    try requireThere()
+    if isInHome {
+      _ = try home.open()
+    } else {
+      try lock.withLock { $0 = try $0 ?? Simulation.keepingTurn { try DatabaseHome.take(path, disk) } }
+    }
+    try refresh()
+    try requireThere()
+  }
+
+  /// Reads the manifest again if another process may have replaced it. Without one, the database counts as dropped.
+  package func refresh() throws {
+    guard !isOwned else { return }
+    try changing.withLock {
+      guard !isOwned, !isDropped else { return }
+      let hasLock: Bool = isInHome ? home.isLocked : lock.withLock { $0 != nil }
+      let manifest: String = FilePath.join(path, Database.manifestName)
+      let stamp: [UInt8] = try Database.stamp(of: manifest, on: disk)
+      guard hasLock || stamp != knownStamp.withLock({ $0 }) else { return }
+      let next: DatabaseState
+      do { next = try DatabaseState(reading: manifest, on: disk) } catch {
+        guard try !Database.hasManifest(in: path, on: disk) else { throw error }
+        return phase.withLock { $0 = .dropped }
+      }
+      state.withLock { $0 = next }
+      knownStamp.withLock { $0 = stamp }
+      owned.store(hasLock, ordering: .releasing)
+    }
+  }
+
+  /// The first bytes of a manifest, which have its length and its checksum; none for a missing one.
+  private static func stamp(of manifest: String, on disk: any Disk) throws -> [UInt8] {
+    var bytes: [UInt8] = [UInt8](repeating: 0, count: 16)
+    return try onDisk {
       do {
-        version.logEnd = try onDisk { try TableLog.end(of: log, on: disk) }
-        if let known, known.logBase == version.logBase, known.logEnd == version.logEnd { return known }
+        let file: any OpenFile = try disk.open(manifest, .read)
+        _ = try bytes.withUnsafeMutableBytes { try file.read(into: $0, at: 0) }
+        return bytes
+      } catch let error as HostError where error.isMissingFile { return [] }
+    }
+  }
+
+  /// As `readVersion`, but nil for a table that another process has dropped.
+  func followVersion(of table: Int, known: DatabaseTableVersion? = nil) throws -> DatabaseTableVersion? {
+    do { return try readVersion(of: table, known: known) } catch {
+      try refresh()
+      guard isDropped || name(of: table) == nil else { throw error }
+      return nil
+    }
+  }
+
+  /// Reads the newest version of a table from the disk.
+  /// - Parameter known: an earlier result, which a follower gets back if the files have not changed.
+  func readVersion(of table: Int, known: DatabaseTableVersion? = nil) throws -> DatabaseTableVersion {
+    func logEnd(_ version: DatabaseTableVersion) throws -> [UInt8] {
+      try logPath(of: table, in: version).map { log in try onDisk { try TableLog.end(of: log, on: disk) } } ?? []
+    }
+    // Another process may be adding a record to the log, or replacing the log by a manifest.
+    for _ in 0..<(isOwned ? 0 : 20) {
+      let state: DatabaseState = current
+      let start: [UInt8] = try Database.stamp(of: manifestPath(of: table), on: disk) + (state.pending[table] ?? [])
+      if let known, let end = try? logEnd(known), known.stamp == start + end { return known }
+      var version: DatabaseTableVersion = try DatabaseTableVersion(beforeLogOf: table, state, in: path, on: disk)
+      do {
+        version.stamp = start + (try logEnd(version))
         try version.applyLog(of: table, in: path, on: disk)
       } catch let error as KernelError where error.kind == .io {
         disk.waitForOthers(milliseconds: 5)
@@ -129,13 +208,15 @@ package final class Database: Sendable {
     }
     let version: DatabaseTableVersion = try DatabaseTableVersion(of: table, current, in: path, on: disk)
     // A killed process may not have synced its last record.
-    if !isReadOnly, let log = logPath(of: table, in: version) { try onDisk { try disk.sync([log]) } }
+    if isOwned, let log = logPath(of: table, in: version) { try onDisk { try disk.sync([log]) } }
     return version
   }
 
   func logPath(of table: Int, in version: DatabaseTableVersion) -> String? {
     version.logBase.map { TableLog.path(of: table, after: $0, in: path) }
   }
+
+  // MARK: Writing
 
   /// Runs `sweep` before the first change of any file, so that a process that only queries visits no other partition.
   /// Concurrent writers wait for it. After an error, the next write tries again.
@@ -159,7 +240,7 @@ package final class Database: Sendable {
     try sweepOnce()
     try changing.withLock {
       let names = [Database.manifestName, Database.droppedName].map { FilePath.join(path, $0) }
-      if next == .dropped, lock == nil { try home.inventory.remove(names[0]) }
+      if next == .dropped, isInHome { try home.inventory.remove(names[0]) }
       try onDisk { try next == .present ? disk.rename(names[1], to: names[0]) : disk.rename(names[0], to: names[1]) }
       phase.withLock { $0 = next }
     }
@@ -177,7 +258,7 @@ package final class Database: Sendable {
         // The damage is newer than the opening. Checks report it, and their rescue needs the copy.
         return
       }
-      guard lock != nil else { return renewInventoryEntry() }
+      guard !isInHome else { return renewInventoryEntry() }
       try onDisk { try SpareManifest(of: manifest, on: disk).renew() }
     }
   }
@@ -189,7 +270,7 @@ package final class Database: Sendable {
   }
 
   private func renewInventoryEntry() {
-    guard lock == nil, phase.withLock({ $0 == .present }) else { return }
+    guard isInHome, phase.withLock({ $0 == .present }) else { return }
     home.inventory.add(FilePath.join(path, Database.manifestName), of: "the database \(directory)", as: .manifest)
   }
 
@@ -205,7 +286,8 @@ package final class Database: Sendable {
 
   /// As `change`, for the sweep itself and for callers that have passed it.
   func commit<Result>(_ change: (inout DatabaseState) throws -> Result, inDoubt: () -> Void = {}) throws -> Result {
-    try changing.withLock {
+    precondition(isOwned, "a database is changed without its lock")
+    return try changing.withLock {
       try requireThere()
       let phase = phase.withLock { $0 }
       var next = state.withLock { $0 }
@@ -214,7 +296,7 @@ package final class Database: Sendable {
       try onDisk { try prepareForWriting() }
       let manifest = FilePath.join(path, phase == .draft ? Database.droppedName : Database.manifestName)
       // The inventory has the spare copy for a database of the home.
-      let hasSpare: Bool = lock != nil && phase == .present
+      let hasSpare: Bool = !isInHome && phase == .present
       do {
         try next.write(to: manifest, withSpare: hasSpare, on: disk)
       } catch {

@@ -95,15 +95,11 @@ package final class DatabaseCatalog: Sendable {
   }
 
   private func isThere(_ place: DatabasePlace) throws -> Bool {
-    if place.isInHome {
-      guard try home.exists() else { return false }
-      _ = try home.open()
-    }
-    return try Database.hasManifest(in: place.path, on: home.disk)
+    try Database.hasManifest(in: place.path, on: home.disk)
   }
 
   /// Opens the database in a directory.
-  /// - Throws: `.name` when there is none, `.io` when it is damaged or another process has it.
+  /// - Throws: `.name` when there is none, `.io` when it is damaged.
   package func database(_ directory: String) throws -> Database {
     try lock.withLock {
       let place = try locate(directory)
@@ -115,24 +111,47 @@ package final class DatabaseCatalog: Sendable {
   private func opened(_ place: DatabasePlace) throws -> Database {
     if let known = state.withLock({ $0.databases[place.path] }) {
       try known.refresh()
-      return known
+      guard known.isDropped else { return known }
+      retire(known)
     }
-    let taken = try take(place)
-    let state = try DatabaseState(reading: FilePath.join(place.path, Database.manifestName), on: home.disk)
-    let database = Database(place, state, .present, home: home, lock: taken)
-    self.state.withLock { $0.databases[place.path] = database }
+    try checkLinks(of: place)
+    let database: Database
+    do { database = try Database(opening: place, home: home) } catch {
+      // Another process may just have dropped it.
+      throw try isThere(place) ? error : KernelError(.name, "The database \(place.directory) does not exist.")
+    }
+    state.withLock { $0.databases[place.path] = database }
     return database
   }
 
-  /// A local database has a lock of its own.
+  /// The open database at a place, if its state is certainly the newest. One that only follows the files is retired.
+  private func owned(_ place: DatabasePlace) -> Database? {
+    guard let open = state.withLock({ $0.databases[place.path] }) else { return nil }
+    if open.isOwned { return open }
+    retire(open)
+    return nil
+  }
+
+  /// Keeps the handles of a database from writing into the next one at its path, and from sweeping it.
+  private func retire(_ database: Database) {
+    database.retire()
+    for table in forget(database) { table.close() }
+  }
+
+  /// Locks the home directory, or returns the lock of a local database.
   private func take(_ place: DatabasePlace) throws -> (any FileLock)? {
-    if let guardedDisk, !place.isInHome {
-      // The last reader of a dropped file must not remove a directory that is about to be listed.
-      EmptyDirectories.claim(place.path)
-      defer { EmptyDirectories.release(place.path) }
-      try onDisk { try checkLinks(below: try guardedDisk.allowedPath(place.path, for: .move), on: guardedDisk) }
-    }
-    return place.isInHome || home.isReadOnly ? nil : try DatabaseHome.take(place.path, home.disk)
+    try checkLinks(of: place)
+    guard place.isInHome else { return try DatabaseHome.take(place.path, home.disk) }
+    _ = try home.open()
+    return nil
+  }
+
+  private func checkLinks(of place: DatabasePlace) throws {
+    guard let guardedDisk, !place.isInHome else { return }
+    // The last reader of a dropped file must not remove a directory that is about to be listed.
+    EmptyDirectories.claim(place.path)
+    defer { EmptyDirectories.release(place.path) }
+    try onDisk { try checkLinks(below: try guardedDisk.allowedPath(place.path, for: .move), on: guardedDisk) }
   }
 
   /// A partition may have the name of a link that leads out of the allowed directories.
@@ -194,7 +213,11 @@ package final class DatabaseCatalog: Sendable {
           throw KernelError.arguments(
             "The database \(place.directory) does not exist: a new one needs `partitionType` and `partitionScheme`")
         }
-        _ = try home.open()
+        if !home.isLocked {
+          // Another process may make the database until this one has the lock.
+          _ = try home.open()
+          return try make()
+        }
       }
       var state = DatabaseState(
         place.directory, levels: levels.map { DatabaseLevel($0) }, sequenceCount: sequenceCount,
@@ -217,11 +240,7 @@ package final class DatabaseCatalog: Sendable {
   private func draft(_ place: DatabasePlace, _ first: DatabaseState) throws -> Database {
     try schemas.forget(place.directory)
     try home.inventory.noteCreation(of: FilePath.join(place.path, Database.manifestName))
-    // Handles of a database whose directory was removed must not write into the new one, or sweep it.
-    if let removed = state.withLock({ $0.databases[place.path] }) {
-      removed.retire()
-      for table in forget(removed) { table.close() }
-    }
+    if let removed = state.withLock({ $0.databases[place.path] }) { retire(removed) }
     let taken = try take(place)
     try onDisk { try home.disk.makeDirectories(place.path) }
     let manifest = FilePath.join(place.path, Database.droppedName)
@@ -286,24 +305,26 @@ package final class DatabaseCatalog: Sendable {
   }
 
   /// The databases in the home directory, as scripts name them, in alphabetical order.
-  /// - Parameter withRetention: lists only those with a retention policy.
-  package func directories(withRetention: Bool = false) throws -> [String] {
+  package func directories() throws -> [String] { try states().map(\.directory) }
+
+  /// The same with their manifests, which are nil where they are damaged.
+  func states() throws -> [(directory: String, state: DatabaseState?)] {
     try lock.withLock {
-      guard try home.exists() else { return [] }
-      let folder = FilePath.join(try home.open(), "dfs")
-      return try onDisk {
-        guard try home.disk.exists(folder) else { return [] }
-        return try home.disk.list(folder).compactMap { name in
-          let manifest = FilePath.join(FilePath.join(folder, name), Database.manifestName)
+      try onDisk {
+        try home.disk.paths(in: FilePath.join(home.directory, "dfs"), of: .directory).compactMap {
+          folder -> (directory: String, state: DatabaseState?)? in
+          let manifest = FilePath.join(folder, Database.manifestName)
           guard try home.disk.exists(manifest) else { return nil }
           do {
             let state = try DatabaseState(reading: manifest, on: home.disk)
-            return withRetention && state.retention == nil ? nil : state.directory
-          } catch  where ErrorCause.of(error) == .corruption {
-            // Opening the database reports the damage.
-            return withRetention ? nil : Database.name(ofFolder: name)
+            return (state.directory, state)
+          } catch {
+            // Another process may just have dropped the database. Opening a damaged one reports the damage.
+            guard try home.disk.exists(manifest) else { return nil }
+            guard ErrorCause.of(error) == .corruption else { throw error }
+            return (Database.name(ofFolder: folder), nil)
           }
-        }.sorted()
+        }.sorted { $0.directory < $1.directory }
       }
     }
   }
@@ -316,6 +337,8 @@ package final class DatabaseCatalog: Sendable {
   }
 
   private func dropDatabase(_ directory: String, ifExists: Bool, _ willRemove: (StoredTarget) throws -> Void) throws {
+    // Without the lock, the work of another process could look like damage.
+    if try locate(directory).isInHome, try home.exists() { _ = try home.open() }
     var isDone = try dropIfDamaged(directory)
     while !isDone, let database = try ifExists ? existing(directory) : database(directory) {
       try AccessGate.require(.drop, to: database.secured())
@@ -336,7 +359,7 @@ package final class DatabaseCatalog: Sendable {
       guard !home.isReadOnly else { return false }
       let place = try locate(directory)
       try AccessGate.require(.drop, to: SecuredObject(.partitioned, database: place.directory))
-      if let open = state.withLock({ $0.databases[place.path] }) {
+      if let open = owned(place) {
         try open.change { _ in }
         return true
       }
@@ -361,7 +384,7 @@ package final class DatabaseCatalog: Sendable {
       let secured = SecuredObject(.partitioned, database: place.directory)
       try AccessGate.require(.drop, to: secured)
       try TableTransaction.refuse(changesOf: place.directory)
-      if let open = state.withLock({ $0.databases[place.path] }) {
+      if let open = owned(place) {
         // It may have writers, so it gets its manifest back for the usual drop.
         try onDisk { try home.disk.makeDirectories(place.path) }
         try open.change { _ in }
@@ -424,12 +447,16 @@ package final class DatabaseCatalog: Sendable {
   /// - Throws: `.name` when there is no such table, `.io` when it is damaged.
   package func table(_ name: String, in database: Database) throws -> DatabaseTable {
     try lock.withLock {
+      try database.refresh()
       try database.requireThere()
       guard let number = database.tableNumber(name) else {
         throw KernelError(.name, "The table \(name) does not exist in \(database.directory).")
       }
       let key = database.manifestPath(of: number)
-      if let known = state.withLock({ $0.tables[key] }) { return known }
+      if let known = state.withLock({ $0.tables[key] }) {
+        try known.refresh()
+        if !known.isClosed { return known }
+      }
       let table = try DatabaseTable(opening: number, in: database)
       state.withLock { $0.tables[key] = table }
       return table
@@ -455,7 +482,10 @@ package final class DatabaseCatalog: Sendable {
   package func makeTable(
     _ name: String, _ definition: TableDefinition, in database: Database, ifNotExists: Bool = false
   ) throws -> DatabaseTable {
+    try database.refresh()
     let isFree: Bool = database.tableNumber(name) == nil
+    // Nothing is written then, so no lock is needed.
+    if ifNotExists, !isFree, !database.isOwned { return try table(name, in: database) }
     if !ifNotExists, try WriteRound.omits("\(database.directory) create \(name)", isPossible: isFree) {
       return try table(name, in: database)
     }
@@ -501,7 +531,8 @@ package final class DatabaseCatalog: Sendable {
       }
       let table = try DatabaseTable(making: definition, number: number, in: database)
       table.draftName.withLock { $0 = name }
-      state.withLock { $0.tables[database.manifestPath(of: number)] = table }
+      // A table of an earlier database at this path may have had the number.
+      state.withLock { $0.tables.updateValue(table, forKey: database.manifestPath(of: number)) }?.close()
       return table
     }
   }
@@ -526,6 +557,7 @@ package final class DatabaseCatalog: Sendable {
     willRemove: (StoredTarget) throws -> Void = { _ in }
   ) throws {
     try AccessGate.require(.drop, to: database.secured(table: name))
+    try database.takeOver()
     let number: Int? = database.tableNumber(name)
     if !ifExists, try WriteRound.omits("\(database.directory) drop \(name)", isPossible: number != nil) { return }
     if let number { try willRemove(StoredTarget(database, table: number)) }
@@ -555,6 +587,7 @@ package final class DatabaseCatalog: Sendable {
   package func renameTable(_ name: String, to newName: String, in database: Database) throws -> DatabaseTable {
     try AccessGate.require(.alter, to: database.secured(table: name))
     try DatabaseCatalog.requireTableName(newName)
+    try database.takeOver()
     let isPossible: Bool = database.tableNumber(name) != nil && database.tableNumber(newName) == nil
     if try WriteRound.omits("\(database.directory) rename \(name) \(newName)", isPossible: isPossible) {
       return try table(newName, in: database)

@@ -12,7 +12,15 @@ package enum NewValuePolicy: String, Sendable, CaseIterable {
   case fail
 }
 
-/// The directory of databases without a path of their own. It is created when it is first used.
+/// The directory of databases without a path of their own. It is created and locked at the first write.
+///
+/// Until then the process *follows* the directory: another one may write it, so each store reads its files again when
+/// they have changed, and changes none. A store that finds `isLocked` reads them one last time, and then *owns* its
+/// state in memory. The lock is never released, so that state stays true.
+///
+/// Invariants:
+/// 1. A store calls `open` before it reads the state on which a write is based.
+/// 2. A store looks at `isLocked` before it reads its files. A state that was read earlier is never owned.
 package final class DatabaseHome: Sendable {
   package let directory: String
   package let isReadOnly: Bool
@@ -31,6 +39,7 @@ package final class DatabaseHome: Sendable {
   package let backupLock: BackupLock
   package let reserve: DiskReserve
   private let state = Mutex(State())
+  private let hasLock: Atomic<Bool> = Atomic(false)
 
   private struct State {
     var lock: (any FileLock)?
@@ -56,14 +65,15 @@ package final class DatabaseHome: Sendable {
     self.reserve = reserve ?? DiskReserve(in: directory)
   }
 
-  /// The directory, made and taken for this process.
+  /// The directory, made and locked for this process. Only a writer calls this.
   /// - Throws: `.io` when another process has it.
   package func open() throws -> String {
-    guard !isReadOnly else { return directory }
+    guard !isReadOnly, !isLocked else { return directory }
     try state.withLock { state in
       guard state.lock == nil else { return }
       state.lock = try Simulation.keepingTurn { try DatabaseHome.take(directory, disk) }
       if disk is LocalDisk { reserve.open() }
+      hasLock.store(true, ordering: .releasing)
     }
     return directory
   }
@@ -78,7 +88,7 @@ package final class DatabaseHome: Sendable {
   }
 
   /// Whether this process has taken the directory.
-  package var isLocked: Bool { state.withLock { $0.lock != nil } }
+  package var isLocked: Bool { hasLock.load(ordering: .acquiring) }
 
   /// Keeps other processes from writing. A home that is only read is locked while the result lives.
   /// - Throws: `.io` when another process has the directory.
@@ -111,8 +121,8 @@ package final class DatabaseHome: Sendable {
         let process = holder.map { " \($0)" } ?? ""
         throw KernelError(
           .io,
-          "another process\(process) uses the home directory '\(directory)': give this one another with --home, "
-            + "only read it with --read-only, or store nothing with --home :memory:")
+          "another process\(process) uses the home directory '\(directory)', so this one can only read it: "
+            + "give it another with --home, or store nothing with --home :memory:")
       }
     }
   }

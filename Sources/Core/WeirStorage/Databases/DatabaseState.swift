@@ -116,8 +116,8 @@ struct DatabaseState: Sendable {
       return Array(try rest.run(count))
     }
     var mark = try nextMark()
-    if let found = mark, try RetentionPolicy.mark.matches(found, in: path) {
-      state.retention = try RetentionPolicy(&rest)
+    if let found = mark, let policy = try RetentionPolicy(after: found, &rest) {
+      state.retention = policy
       mark = try nextMark()
     }
     guard let mark else { return state }

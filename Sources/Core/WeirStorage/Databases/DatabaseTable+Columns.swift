@@ -127,7 +127,7 @@ extension DatabaseTable {
   }
 
   func checkDropOfPartitions() throws {
-    try database.requireWritable()
+    try requireWritable()
     try requireThere()
     if try !AccessGate.permits(.alter, to: database.secured()) { try require(.delete) }
   }

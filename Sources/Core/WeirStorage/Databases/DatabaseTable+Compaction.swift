@@ -6,7 +6,7 @@ extension DatabaseTable {
   /// segments. The old files are deleted after their last reader.
   /// - Throws: unless the user may change the table's rows now, and for an error of the disk.
   package func compact(_ path: String) throws {
-    try database.requireWritable()
+    try requireWritable()
     try requireThere()
     if try !AccessGate.permits(.delete, to: secured), try !AccessGate.permits(.insert, to: secured) {
       try require(.update)

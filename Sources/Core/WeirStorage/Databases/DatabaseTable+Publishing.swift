@@ -84,6 +84,7 @@ extension DatabaseTable {
 
   private func step(_ change: (inout DatabaseTableVersion) throws -> Void) throws -> Step {
     try requireThere()
+    precondition(isOwned, "a table is changed without the lock of its database")
     try database.sweepOnce()
     try onDisk { try database.prepareForWriting() }
     let before: DatabaseTableVersion = current

@@ -18,7 +18,7 @@ extension DatabaseTable: SegmentedTable {
   }
 
   package func check(_ operation: TableOperation) throws {
-    try database.requireWritable()
+    try requireWritable()
     try require(TableAccess(operation))
     switch operation {
     case .insert, .update, .delete, .erase, .addColumn, .drop, .rename, .upsert: break

@@ -16,17 +16,21 @@ package final class DatabaseTable: HeapObject, Sendable {
   let publishing = Monitor()
   let logging: Mutex<Logging> = Mutex(Logging())
   private let isDropped = Atomic(false)
+  /// Whether the version was read or made under the lock. Until then it follows the files: see `DatabaseHome`.
+  private let owned: Atomic<Bool>
   /// The name that a new table is to get, until the database names it.
   let draftName = Mutex<String?>(nil)
   let nextFile: Atomic<Int>
   let views = Mutex<DatabaseTableView?>(nil)
 
   /// Opens an existing table.
-  /// - Throws: `.io` for a missing or damaged manifest.
+  /// - Throws: `.io` for a missing or damaged manifest, `.name` if another process has just dropped the table.
   package init(opening number: Int, in database: Database) throws {
     self.database = database
     self.number = number
-    let there = try database.readVersion(of: number)
+    let isOwned: Bool = database.isOwned
+    guard let there = try database.followVersion(of: number) else { throw DatabaseTable.dropped(from: database) }
+    owned = Atomic(isOwned)
     nextFile = Atomic(there.nextFile)
     version = Mutex(there)
   }
@@ -37,6 +41,7 @@ package final class DatabaseTable: HeapObject, Sendable {
     self.number = number
     let first = DatabaseTableVersion(definition)
     try first.write(to: database.manifestPath(of: number), on: database.disk)
+    owned = Atomic(true)
     nextFile = Atomic(0)
     version = Mutex(first)
   }
@@ -55,8 +60,8 @@ package final class DatabaseTable: HeapObject, Sendable {
 
   /// The present version of the partitions.
   func view() throws -> DatabaseTableView {
-    try requireThere()
     try refresh()
+    try requireThere()
     let (version, levels) = (current, database.levels)
     // A drop closes the table, and then empties its version.
     try requireThere()
@@ -66,18 +71,49 @@ package final class DatabaseTable: HeapObject, Sendable {
     return view
   }
 
-  /// What another process has written meanwhile, where this one only reads.
-  private func refresh() throws {
-    guard database.isReadOnly else { return }
-    try database.refresh()
-    let next = try database.readVersion(of: number, known: current)
-    version.withLock { if next.number > $0.number { $0 = next } }
+  var isOwned: Bool { owned.load(ordering: .acquiring) }
+  var isClosed: Bool { isDropped.load(ordering: .acquiring) }
+
+  /// Reads what another process has written meanwhile, and closes the table if that one has dropped it.
+  func refresh() throws {
+    guard !isOwned else { return }
+    try publishing.withLock {
+      guard !isOwned, !isClosed else { return }
+      try database.refresh()
+      let hasLock: Bool = database.isOwned
+      let known: DatabaseTableVersion = current
+      // A new database at the same path gives the number to another table, whose columns have other identities.
+      guard !database.isDropped, name != nil, let next = try database.followVersion(of: number, known: known),
+        !Set(next.definition.columns.map(\.identity)).isDisjoint(with: known.definition.columns.map(\.identity))
+      else { return close() }
+      // An unchanged version stays, because earlier readers keep its files only through its objects.
+      if hasLock ? next.encoded != known.encoded : next.number != known.number || next.stamp != known.stamp {
+        version.withLock { $0 = next }
+        views.withLock { $0 = nil }
+        nextFile.store(next.nextFile, ordering: .relaxed)
+      }
+      owned.store(hasLock, ordering: .releasing)
+    }
   }
 
-  func requireThere() throws {
-    if isDropped.load(ordering: .acquiring) {
-      throw KernelError(.name, "the table is no longer there: it was dropped from \(database.directory)")
-    }
+  /// As `Database.takeOver`, also for the version of this table.
+  func takeOver() throws {
+    guard !isOwned else { return }
+    try database.takeOver()
+    try refresh()
+    try requireThere()
+  }
+
+  /// As `Database.requireWritable`, also for the version of this table.
+  func requireWritable() throws {
+    try database.requireWritable()
+    try takeOver()
+  }
+
+  func requireThere() throws { if isClosed { throw Self.dropped(from: database) } }
+
+  private static func dropped(from database: Database) -> KernelError {
+    KernelError(.name, "the table is no longer there: it was dropped from \(database.directory)")
   }
 
   /// The number of a new file.
@@ -91,7 +127,8 @@ package final class DatabaseTable: HeapObject, Sendable {
     close()
     logging.withLock { $0.log = nil }
     version.withLock { version in
-      for file in version.files + exchange(&version.superseded, with: []) { file.drop() }
+      // The paths of an outdated version may belong to another table by now.
+      for file in version.files + exchange(&version.superseded, with: []) where isOwned { file.drop() }
       version.partitions = PartitionMap()
     }
     views.withLock { $0 = nil }

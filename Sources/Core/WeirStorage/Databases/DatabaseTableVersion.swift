@@ -17,8 +17,8 @@ struct DatabaseTableVersion: Sendable {
   var loggedPaths: Set<String> = []
   /// The files that only the manifest still names. A rescue needs them if the log is damaged.
   var superseded: [DatabaseFile] = []
-  /// In a process that only reads: `TableLog.end` before the log was read.
-  var logEnd: [UInt8] = []
+  /// In a process without the lock: bytes that differ when the manifest or the log has changed since they were read.
+  var stamp: [UInt8] = []
 
   /// Follows the partitions in a manifest that has a log.
   private static let logMark: FormatMark = "weirtlg1"

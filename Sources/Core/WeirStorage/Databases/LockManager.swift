@@ -63,6 +63,8 @@ final class LockManager: @unchecked Sendable {
     return try body()
   }
 
+  var isHeldByThisTask: Bool { monitor.withLock { requests.contains { $0.task == .current } } }
+
   /// Whether the calling task holds a lock, shared or exclusive.
   func holds(_ resource: Resource) -> Bool {
     monitor.withLock { requests.contains { $0.task == .current && $0.isGranted && $0.claims.contains(resource) } }

@@ -8,7 +8,7 @@ package enum PrivateHome {
   private static let ownNames: [String] = [
     "accounts", "catalogs", "cluster", "clusters", "dfs", "feeds", "functionViews", "hdfs", "marketHoliday", "notify",
     "persistence", "scheduledJobs", "search", "series", "streamGraphs", "streamlog", "topics", "wide", "reserve.lock",
-    "lock", "lost+found", Inventory.folderName, BackupFolder.ownName,
+    "lock", "retention.lock", "lost+found", Inventory.folderName, BackupFolder.ownName,
   ]
 
   /// Creates the directory with the mode 0700. An existing one gets that mode once, if it holds only Weir's files.

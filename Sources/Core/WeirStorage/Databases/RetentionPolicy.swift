@@ -4,13 +4,25 @@ import WeirTables
 
 /// The arguments of `setRetentionPolicy`, which the manifest of a database stores.
 package struct RetentionPolicy: Sendable, Equatable {
+  /// Whether the policy deletes. The numbers are a part of the stored format.
+  package enum Activity: UInt8, Sendable {
+    /// A release before 0.11.0 has stored the policy, and no later one has written the directory yet.
+    case undecided
+    /// The upgrade has not found `enableRetention=true`. The policy deletes nothing until it is set again.
+    case inactive
+    case active
+  }
+
   package let hours: Int
   /// The index of the level that partitions by time.
   package let level: Int
   /// Nil when it was not given. No partition is moved.
   package let hoursToColdVolume: Int?
+  package fileprivate(set) var activity: Activity = .active
 
-  static let mark: FormatMark = "weirret1"
+  private static let mark: FormatMark = "weirret2"
+  /// The format without the activity.
+  private static let firstMark: FormatMark = "weirret1"
   /// A partition is dropped only within this time after it has expired, as in DolphinDB.
   private static let bandHours = 240
 
@@ -22,11 +34,22 @@ package struct RetentionPolicy: Sendable, Equatable {
 
   func encode(into encoder: inout ByteEncoder) {
     encoder.add(RetentionPolicy.mark.bytes)
+    encoder.add(activity.rawValue)
     for number in [hours, level, hoursToColdVolume ?? 0] { encoder.add(UInt64(number)) }
   }
 
-  /// Reads the fields after the mark.
-  init(_ decoder: inout ByteDecoder) throws {
+  /// Reads the fields after a mark; nil for the mark of something else.
+  init?(after mark: [UInt8], _ decoder: inout ByteDecoder) throws {
+    let place: FilePlace = decoder.next
+    if mark == RetentionPolicy.firstMark.bytes {
+      activity = .undecided
+    } else {
+      guard try RetentionPolicy.mark.matches(mark, in: place.path) else { return nil }
+      guard let stored = Activity(rawValue: try decoder.number()) else {
+        throw place.newer("an unknown state of a retention policy")
+      }
+      activity = stored
+    }
     hours = try decoder.count()
     level = try decoder.count()
     let cold = try decoder.count()
@@ -87,17 +110,33 @@ extension Database {
   package func setRetention(_ policy: RetentionPolicy) throws {
     try requireManagement()
     if let misfit = policy.misfit(for: self) { throw KernelError.value(misfit) }
+    try takeOver()
     guard policy != retention else { return }
     try reserve.freeingSpace(leavesHalf: true) { try change { $0.retention = policy } }
+  }
+
+  /// Stores whether the policy of an earlier release deletes. It needs no privilege.
+  package func decideRetention(isActive: Bool) throws {
+    try reserve.freeingSpace(leavesHalf: true) {
+      try change { if $0.retention?.activity == .undecided { $0.retention?.activity = isActive ? .active : .inactive } }
+    }
   }
 }
 
 extension DatabaseCatalog {
+  /// The policies of the databases in the home directory. It opens no database.
+  package func retentionPolicies() throws -> [(directory: String, policy: RetentionPolicy)] {
+    try states().compactMap { directory, state in state?.retention.map { (directory, $0) } }
+  }
+
+  /// Whether the calling task is in the middle of a write, for which a drop of partitions would wait.
+  package var isWrittenByThisTask: Bool { home.locks.isHeldByThisTask }
+
   /// Drops the expired partitions of all tables of a database, in one commit. It needs no privilege.
   ///
   /// On a disk that outlives the process, a partition must have expired by the machine's clock too.
   package func dropExpiredPartitions(of database: Database, by clock: any Clock) throws {
-    guard let policy = database.retention else { return }
+    guard let policy = database.retention, policy.activity == .active, !home.isReadOnly else { return }
     let clocks = home.disk is MemoryDisk ? [clock] : [clock, Host.system.clock]
     let labels = policy.expiredLabels(in: database.levels, at: clocks.map { $0.localNanoseconds() })
     guard !labels.isEmpty else { return }

@@ -11,7 +11,7 @@ package final class SchemaCatalogs: Sendable {
 
   package static let owner = "the catalogs"
   private let home: DatabaseHome
-  /// By catalog the database of each schema; nil before the file is read.
+  /// By catalog the database of each schema; nil before the file is read under the lock of the home.
   private let known = Mutex<[String: [String: String]]?>(nil)
 
   /// Held while the file is read or changed.
@@ -24,10 +24,11 @@ package final class SchemaCatalogs: Sendable {
   // MARK: Reading
 
   private func read() throws -> [String: [String: String]] {
-    if !home.isReadOnly, let known = known.withLock({ $0 }) { return known }
+    if let known = known.withLock({ $0 }) { return known }
     return try lock.withLock {
+      let hasLock: Bool = home.isLocked
       let catalogs = try load().mapValues { try $0.filter { try isPresent($0.value) } }
-      known.withLock { $0 = catalogs }
+      if hasLock { known.withLock { $0 = catalogs } }
       return catalogs
     }
   }
@@ -106,12 +107,15 @@ package final class SchemaCatalogs: Sendable {
   }
 
   private func changeAlone(_ body: (inout [String: [String: String]]) throws -> Void) throws {
+    let hasLock: Bool = home.isLocked
     var catalogs = try read()
     try body(&catalogs)
     guard !home.isReadOnly else {
       throw KernelError(.immutable, "catalogs cannot be changed: the home directory is only read (--read-only)")
     }
     try onDisk { try home.disk.makeDurableDirectories(try home.open()) }
+    // Another process may have changed the file before this one got the lock.
+    guard hasLock else { return try changeAlone(body) }
     try home.inventory.noteCreation(of: path)
     var encoder = ByteEncoder()
     encoder.add(UInt32(catalogs.count))

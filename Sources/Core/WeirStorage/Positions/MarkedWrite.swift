@@ -65,7 +65,10 @@ extension DatabaseTable: PositionedTable {
 
   /// A killed process may not have synced the name of its last manifest. A writer that skips a change relies on it.
   func durablePositions() throws -> WritePositions {
-    if !database.isReadOnly, !database.isDropped { try onDisk { try database.prepareForWriting() } }
+    if !database.isReadOnly, !database.isDropped {
+      try takeOver()
+      try onDisk { try database.prepareForWriting() }
+    }
     return current.positions
   }
 }

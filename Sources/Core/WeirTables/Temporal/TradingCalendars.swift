@@ -109,6 +109,9 @@ package final class TradingCalendars: Sendable {
   /// Removes a calendar and its file. A built-in exchange is back in the next process.
   package static func remove(_ calendar: TradingCalendar) throws { try current.change(calendar.name) { _ in nil } }
 
+  /// Makes the next use of a calendar read its file again, which another process may have written.
+  package func reload() { entries.withLock { $0 = $0.filter(\.value.isChanged) } }
+
   /// - Parameter body: gives the user's new part of the calendar, or nil to delete the calendar.
   private func change(_ code: String, _ body: (Entry) throws -> TradingCalendar?) throws {
     try entries.withLock { entries in

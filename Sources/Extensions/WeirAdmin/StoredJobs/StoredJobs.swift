@@ -54,7 +54,7 @@ package final class StoredJobs: JobStore, @unchecked Sendable {
   private func load(at site: Site, _ sessions: SessionFactory) throws -> [ScheduledJob] {
     let files: [String] = try folder.jobFiles()
     // The lock keeps a second server from running the same jobs.
-    if !files.isEmpty { try lockHome(of: site) }
+    if !files.isEmpty { try site.lockHome() }
     for number in try folder.runNumbers() {
       let path: String = folder.path(ofRun: number)
       runs.append((number, try folder.disk.status(of: path)?.size ?? 0))
@@ -101,16 +101,11 @@ package final class StoredJobs: JobStore, @unchecked Sendable {
     notify("weir: \(text): \(ScriptError(error, at: .none).text)")
   }
 
-  /// The home of a node is a part of that of its controller, which has the lock.
-  private func lockHome(of site: Site) throws {
-    if site.settings.controller == nil { _ = try site.databases.home.open() }
-  }
-
   private func writableSite() throws -> Site {
     if let failure { throw failure }
     guard let site, !site.isClosed else { throw KernelError(.io, "the server has stopped") }
     guard !site.settings.isReadOnly else { throw KernelError(.io, "this process only reads its home directory") }
-    try lockHome(of: site)
+    try site.lockHome()
     return site
   }
 

@@ -21,6 +21,8 @@ final class LocalChanges: ChangeSource {
       guard let table = try site.find(name, in: options.instance) else {
         throw node.error(.dataTableMissing, try site.store.missingText(name, in: options.instance))
       }
+      // The job reads its status, and writes it at its end.
+      _ = try site.store.home.open()
       guard try table.manifest.changelog.hours > 0 else { throw Self.disabled(table, node) }
       return table
     }

@@ -21,6 +21,8 @@ struct ShardFiles: Sendable {
   var snapshotTime: Int64 = 0
   /// The time of the last record; 0 without records.
   var lastTime: Int64 = 0
+  /// Where `refresh` has stopped, so that a process which follows another one reads only the new records.
+  var scanned: (file: Int64, end: LogPosition, lastTime: Int64)?
 
   func path(_ kind: Kind, _ time: Int64) -> String { FilePath.join(directory, "\(time).\(kind.rawValue)") }
 
@@ -47,7 +49,12 @@ struct ShardFiles: Sendable {
       throw KernelError.corruption("the file '\(path(.log, snapshotTime))' is missing, or a snapshot that replaces it")
     }
     let file = try open(.log, lastTime)
+    if let scanned, scanned.file == lastTime {
+      file.position = scanned.end
+      lastTime = scanned.lastTime
+    }
     while let bytes = try file.next() { lastTime = try WriteRecord(bytes).time }
+    scanned = (logTimes.last ?? 0, file.position, lastTime)
     if mark?.fileNumber == logTimes.last { try mark?.require(end: file.place) }
   }
 

@@ -40,7 +40,13 @@ final class WideShard {
   }
 
   /// Makes the next access list the files again, because another process writes them.
-  func invalidate() { isCurrent = false }
+  /// - Parameter isForWriting: also forgets the records, because the other process may have taken one back.
+  func invalidate(isForWriting: Bool) {
+    isCurrent = false
+    guard isForWriting else { return }
+    known.scanned = nil
+    forgetRows()
+  }
 
   /// Releases the file and the rows of a dropped table.
   func discard() {

@@ -36,18 +36,15 @@ final class WideStore: @unchecked Sendable {
   }
 
   /// Opens a table; nil when there is none.
-  /// - Throws: `.io` when its manifest is damaged, or another process has the home directory.
+  /// - Throws: `.io` when its manifest is damaged.
   func table(_ name: String, in instance: String, fileBytes: Int) throws -> WideTable? {
     try lock.withLock {
       let directory = directory(instance, name)
-      if let table = tables[directory], table.exists { return table }
+      if let table = tables[directory], try table.refresh() { return table }
       guard try home.disk.exists(directory) else { return nil }
-      _ = try home.open()
       guard let manifest = try WideManifest.read(in: directory, on: home.disk) else { return nil }
-      if !home.isReadOnly { try home.disk.makeDurableDirectories(directory) }
       let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
-      // The process that writes a read-only home may replace the table.
-      if !home.isReadOnly { tables[directory] = table }
+      tables[directory] = table
       return table
     }
   }
@@ -76,7 +73,7 @@ final class WideStore: @unchecked Sendable {
       try WideManifest.files(in: directory, on: home.disk).remove()
       try home.disk.makeDurableDirectories(directory)
       try manifest.write(in: directory, of: home)
-      let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
+      let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes, isNew: true)
       tables[directory] = table
       try AccessGate.noteCreation(of: schema.secured)
       return (table, true)

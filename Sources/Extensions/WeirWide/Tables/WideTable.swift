@@ -16,6 +16,8 @@ final class WideTable: @unchecked Sendable {
   private var options: WideOptions
   private var changelog: ChangelogSettings
   private var isDropped = false
+  /// Whether the state was read or made under the lock of the home. Until then it follows the files.
+  private var isOwned: Bool
   /// Whether the user has had the notice about a clock that is behind the log.
   private var isClockLagAnnounced = false
   /// The partitions with records that are not synced yet.
@@ -35,7 +37,8 @@ final class WideTable: @unchecked Sendable {
   private struct WeakSite { weak var site: WideSite? }
 
   /// - Parameter fileBytes: the size at which a log file ends.
-  init(_ manifest: WideManifest, in directory: String, of home: DatabaseHome, fileBytes: Int) {
+  init(_ manifest: WideManifest, in directory: String, of home: DatabaseHome, fileBytes: Int, isNew: Bool = false) {
+    isOwned = isNew
     (schema, changelog) = (manifest.schema, manifest.changelog)
     options = manifest.options
     (self.directory, self.home, self.fileBytes) = (directory, home, fileBytes)
@@ -44,27 +47,45 @@ final class WideTable: @unchecked Sendable {
     }
   }
 
-  /// Runs `body` under the lock. In a read-only home it first takes in the writes of the other process.
+  /// Takes in the writes of other processes, unless the table is owned: see `DatabaseHome`.
+  /// - Returns: whether the table still exists.
+  func refresh() throws -> Bool {
+    try lock.withLock {
+      guard !isOwned, !isDropped else { return !isDropped }
+      let hasLock: Bool = home.isLocked
+      guard let manifest = try WideManifest.read(in: directory, on: home.disk), manifest.schema == schema else {
+        isDropped = true
+        return false
+      }
+      changelog = manifest.changelog
+      adopt(manifest.options)
+      for shard in shards { shard.invalidate(isForWriting: hasLock) }
+      if hasLock { try onDisk { try home.disk.makeDurableDirectories(directory) } }
+      isOwned = hasLock
+      return true
+    }
+  }
+
+  /// Runs `body` under the lock, with the newest state.
   private func reading<Value>(_ body: () throws -> Value) throws -> Value {
     try lock.withLock {
-      guard home.isReadOnly else { return try changing(body) }
-      // The other process may replace a file during the read.
+      guard !isOwned else { return try changing(body) }
+      // Another process may replace a file during the read.
       return try KernelError.rereading(after: { $0 is HostError || ($0 as? KernelError)?.kind == .io }) {
-        guard let manifest = try WideManifest.read(in: directory, on: home.disk), manifest.schema == schema else {
-          throw dropped
-        }
-        changelog = manifest.changelog
-        adopt(manifest.options)
-        for shard in shards { shard.invalidate() }
+        guard try refresh() else { throw dropped }
         return try body()
       }
     }
   }
 
+  /// The same for a write, which takes the lock of the home.
   private func changing<Value>(_ body: () throws -> Value) throws -> Value {
-    try WideStore.requireWritable(home)
-    return try lock.withLock {
-      guard !isDropped else { throw dropped }
+    try lock.withLock {
+      if !isOwned {
+        try WideStore.requireWritable(home)
+        _ = try home.open()
+      }
+      guard isOwned ? !isDropped : try refresh() else { throw dropped }
       return try body()
     }
   }
@@ -145,7 +166,7 @@ final class WideTable: @unchecked Sendable {
     guard records.allSatisfy({ $0.bytes.count <= WriteBuilder.bytesMax }) else {
       throw KernelError.range("one write has at most \(WriteBuilder.bytesMax >> 20) MiB")
     }
-    let options = lock.withLock { self.options }
+    let options = try changing { self.options }
     for record in records { try options.check(record, schema) }
     try StopFlag.watching(nil) {
       for index in records.indices {

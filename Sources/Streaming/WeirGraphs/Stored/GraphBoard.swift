@@ -47,8 +47,10 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   /// The graphs whose start is under way, with their new definitions.
   private let starting: Mutex<[String: GraphEntry]> = Mutex([:])
   private let entries: Mutex<[String: GraphEntry]> = Mutex([:])
-  /// The errors of the files that cannot be read, by the names of their graphs; nil before the folder is read.
-  private let damage: Mutex<[String: String]?> = Mutex(nil)
+  /// The errors of the files that cannot be read, by the names of their graphs.
+  private let damage: Mutex<[String: String]> = Mutex([:])
+  /// Whether the entries stay true without another look at the folder.
+  private let isLoaded: Atomic<Bool> = Atomic(false)
   private let isInCluster: Bool
   let alias: String
   private let notify: @Sendable (String) -> Void
@@ -84,10 +86,13 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   /// The boards of the site, without those that are fenced.
   private var family: [GraphBoard] { [root] + root.groupBoards.filter { !$0.isFenced } }
 
+  /// Reads the folder, each time until the process has the lock of its home. No graph runs before that.
   func load() throws {
-    guard damage.withLock({ $0 == nil }) else { return }
+    guard !isLoaded.load(ordering: .acquiring) else { return }
     try lock.withLock {
-      guard damage.withLock({ $0 == nil }) else { return }
+      guard !isLoaded.load(ordering: .acquiring) else { return }
+      let isFinal: Bool = folder.group != nil || site.map { $0.hasHomeLock || $0.settings.isReadOnly } != false
+      entries.withLock { $0 = [:] }
       var errors: [String: String] = [:]
       for name in try folder.names(.graph) {
         do { put(GraphEntry(record: try GraphRecord.read(folder.path(name, .graph), on: folder.disk))) } catch
@@ -97,6 +102,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
         }
       }
       damage.withLock { $0 = errors }
+      isLoaded.store(isFinal, ordering: .releasing)
     }
   }
 
@@ -112,7 +118,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   }
   /// Of all its graphs, also of those that are starting.
   var names: [String] { Set(starting.withLock { Array($0.keys) } + all.map(\.name)).sorted() }
-  var unreadable: [String: String] { damage.withLock { $0 ?? [:] } }
+  var unreadable: [String: String] { damage.withLock { $0 } }
 
   /// Also an entry that has another `home`.
   subscript(name: String) -> GraphEntry? { entries.withLock { $0[name] } }
@@ -152,6 +158,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
   func changing(_ names: [String], in session: SessionContext, _ body: () throws -> Void) throws {
     try Self.requireOutsideOfPipelines()
     try GraphFolder.prepareWriting(at: session.site)
+    try root.load()
     try controlling(names) {
       guard !isFenced else { throw GroupDisk.fenceError }
       try body()
@@ -472,7 +479,7 @@ final class GraphBoard: SiteService, @unchecked Sendable {
     try folder.removeProgress(of: name, at: site)
     try folder.remove(name, .graph)
     forget(name)
-    damage.withLock { $0?[name] = nil }
+    damage.withLock { $0[name] = nil }
   }
 
   /// The graphs of the site that read or write a table.
@@ -516,7 +523,8 @@ final class GraphBoard: SiteService, @unchecked Sendable {
     for run in all.compactMap(\.run) where !run.cancellation.isRequested { run.saveLastLedger(notify) }
     for run in all.compactMap(\.run) { run.release(waits: !isInCluster) }
     _ = entries.withLock { exchange(&$0, with: [:]) }
-    damage.withLock { $0 = nil }
+    damage.withLock { $0 = [:] }
+    isLoaded.store(false, ordering: .releasing)
     return []
   }
 }

@@ -73,7 +73,7 @@ package struct GraphFolder: Sendable {
     guard !site.settings.isReadOnly else {
       throw KernelError(.immutable, "stream graphs cannot be changed: the home directory is only read (--read-only)")
     }
-    if site.settings.controller == nil { _ = try site.databases.home.open() }
+    try site.lockHome()
   }
 
   /// Replaces a file atomically. Only its owner can read it, because the arguments of a step may be passwords.

@@ -3,9 +3,7 @@ import WeirSyntax
 
 extension SeriesSite {
   package func databases(withTable name: String) -> [String] {
-    // Statements on the databases report why these cannot be opened.
-    let names = try? withLock(on: .none, reads: false) { listedDatabases.map(\.name) }
-    return names?.filter { hasTable(name.lowercased(), in: $0) } ?? []
+    lock.withLock { listedDatabases.map(\.name) }.filter { hasTable(name.lowercased(), in: $0) }
   }
 
   /// Whether a table or view has the name.
@@ -13,7 +11,7 @@ extension SeriesSite {
     guard name.parts.count < 3, let database = name.qualifiers.first?.seriesText ?? session.timeSeriesDatabase else {
       return false
     }
-    return try withLock(on: scope(of: [name], in: session).forReading, reads: false) {
+    return try withLock(on: scope(of: [name], in: session).forReading, reads: false, locksHome: false) {
       hasTable(name.last.seriesText, in: database)
     }
   }

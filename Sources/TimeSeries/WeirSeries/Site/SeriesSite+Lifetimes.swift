@@ -3,9 +3,9 @@ import WeirLog
 import WeirRuntime
 import WeirTables
 
-// Under the setting `enableRetention`, a table is dropped when its `ttl` has passed since its `lifetimeStart`. That is
-// the time of its creation, or of the first start with the setting for a table that was created without it. The drop
-// is an ordinary one. An alarm runs it, or a statement that comes first.
+// A table is dropped when its `ttl` has passed since its `lifetimeStart`. That is the time of its creation, or of the
+// upgrade for a table that an earlier release has stored without one. The drop is an ordinary one. An alarm runs it, or
+// a statement that comes first. A process that only follows the journal drops nothing.
 //
 // Source: TDengine's manual, "Tables" (`TTL`), and its parameters `ttlChangeOnWrite`, `ttlUnit` and `ttlPushInterval`.
 extension SeriesSite {
@@ -17,9 +17,7 @@ extension SeriesSite {
   private static let alarmNanoseconds: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
 
   private var configuredLifetimeRule: TableLifetimes.Rule {
-    let configuration = site.settings.configuration
-    guard configuration.enablesRetention else { return .off }
-    let restartsOnWrite = configuration.values["ttlChangeOnWrite"].flatMap(Configuration.flag) == true
+    let restartsOnWrite = site.settings.configuration.values["ttlChangeOnWrite"].flatMap(Configuration.flag) == true
     return restartsOnWrite ? .sinceLastChange : .sinceCreation
   }
 
@@ -42,16 +40,52 @@ extension SeriesSite {
   /// Records the rule of the settings, once, if the journal has another or a table waits for its start. A data
   /// directory without a journal gets the rule with its first record.
   func adoptLifetimeRule() throws {
-    guard !lifetimes.isAdopted, journal != nil || !hasHome, !lock.hasClaims else { return }
+    // The opening converts a journal of an earlier format. One that it could not convert takes no rule.
+    guard !lifetimes.isAdopted, journal?.hasEarlierFormat == false || !hasHome, !lock.hasClaims else { return }
     let (rule, start) = (configuredLifetimeRule, startTime)
     func waits(_ table: SeriesTable) -> Bool { table.lifetimeStart == nil && table.created <= start }
-    if rule != lifetimes.rule || rule != .off && listedDatabases.contains(where: { $0.tables.contains(where: waits) }) {
-      try commit([.lifetimes(.rule(rule, start: start))])
+    var changes: [LifetimeChange] = lifetimes.isUpgraded ? [] : [.inactive(try inactiveTables())]
+    if rule != lifetimes.rule || listedDatabases.contains(where: { $0.tables.contains(where: waits) }) {
+      changes.append(.rule(rule, start: start))
     }
+    try commit(changes.map { .lifetimes($0) })
+    try reportInactiveTables()
     lifetimes.isAdopted = true
     lifetimes.checks = [:]
-    for database in listedDatabases where rule != .off { lifetimes.checks[database.name] = .min }
+    for database in listedDatabases { lifetimes.checks[database.name] = .min }
     lifetimes.nextCheck = lifetimes.checks.isEmpty ? .max : .min
+  }
+
+  /// The tables whose `ttl` is inactive, or will be after the upgrade.
+  private func inactiveTables() throws -> [SeriesPath] {
+    let isUpgraded: Bool = lifetimes.isUpgraded
+    let tables: [SeriesTable] = listedDatabases.flatMap { database in
+      database.tables.filter { isUpgraded ? $0.isLifetimeInactive : $0.options.ttlDays > 0 }
+    }
+    guard !tables.isEmpty, try isUpgraded || !RetentionUpgrade(site.settings, on: site.host.disk).keepsPolicies() else {
+      return []
+    }
+    return tables.map { SeriesPath($0) }
+  }
+
+  private func reportInactiveTables() throws {
+    guard !exchange(&lifetimes.hasReportedInactive, with: true), !site.settings.isReadOnly else { return }
+    let paths: [SeriesPath] = try inactiveTables()
+    guard let first = paths.first else { return }
+    tell(
+      "the `ttl` of `\(first)`\(paths.count > 1 ? " and of \(paths.count - 1) more" : "") is inactive, because it was "
+        + "stored without `enableRetention=true`; it drops nothing until `alter table … ttl` sets it again")
+  }
+
+  /// The effects that give a table new options.
+  /// - Parameter setsTTL: whether the statement names the `ttl`. An inactive one then counts, also with the same value.
+  func effects(giving options: TableOptions, to found: Found, setsTTL: Bool) throws -> [SeriesEffect] {
+    let effects: [SeriesEffect] = options == found.options ? [] : [.setOptions(found.path, options)]
+    guard setsTTL, options.ttlDays > 0, case .table(let table) = found, table.isLifetimeInactive else { return effects }
+    try require(.drop, to: found.secured)
+    var without: TableOptions = options
+    without.ttlDays = 0
+    return [.setOptions(found.path, without), .setOptions(found.path, options)]
   }
 
   /// Applies `SeriesEffect.lifetimes`.
@@ -70,15 +104,21 @@ extension SeriesSite {
       let tables = database(name)?.tables ?? []
       guard tables.count == starts.count else { throw KernelError.shape("the starts of `ttl` do not fit \(name)") }
       for (table, start) in zip(tables, starts) { table.lifetimeStart = start == .min ? nil : start }
+    case .inactive(let paths):
+      lifetimes.isUpgraded = true
+      for case .table(let table)? in paths.map(found) { table.isLifetimeInactive = true }
     }
   }
 
-  /// The effects that restore the rule and the starts in an image; none if the setting was never used.
+  /// The effects that restore the rule, the starts and the inactive tables in an image.
   var lifetimeEffects: [SeriesEffect] {
     var changes: [LifetimeChange] = lifetimes.rule == .off ? [] : [.rule(lifetimes.rule, start: .min)]
     for database in listedDatabases {
       let starts = database.tables.map { $0.lifetimeStart ?? .min }
       if starts.contains(where: { $0 != .min }) { changes.append(.starts(database: database.name, starts)) }
+    }
+    if lifetimes.isUpgraded {
+      changes.append(.inactive(listedDatabases.flatMap(\.tables).filter(\.isLifetimeInactive).map { SeriesPath($0) }))
     }
     return changes.map { .lifetimes($0) }
   }
@@ -87,10 +127,9 @@ extension SeriesSite {
 
   /// Schedules the drop of a table that is about to get a `ttl`, or tells the user that none will follow.
   func noteLifetime(_ days: Int64, of found: Found) throws {
-    guard days > 0, days != found.options.ttlDays, !isRepeating else { return }
-    guard configuredLifetimeRule != .off else {
-      return site.notifyOnce(["`ttl` drops no table without the setting `enableRetention=true`"])
-    }
+    guard days != found.options.ttlDays else { return }
+    if case .table(let table) = found { table.isLifetimeInactive = false }
+    guard days > 0, !isRepeating else { return }
     guard case .table(let table) = found else {
       return site.notifyOnce(["the `ttl` of a super table has no effect: give it to the child tables"])
     }
@@ -138,8 +177,8 @@ extension SeriesSite {
 
   /// Drops the tables that are due. A failure gives a notice, and is no error of the statement that follows.
   func dropExpiredTables() {
-    guard depth <= 1, lock.holder.claim == nil, !isRepeating, !reading.hasBegun, !(hasHome && site.settings.isReadOnly)
-    else { return }
+    guard depth <= 1, lock.holder.claim == nil, !isRepeating, !(hasHome && site.settings.isReadOnly) else { return }
+    guard !reading.hasBegun else { return reportingLifetimeFailure(reportInactiveTables) }
     reportingLifetimeFailure(adoptLifetimeRule)
     guard lifetimes.isAdopted else { return }
     // A claimed database stays due.
@@ -182,7 +221,8 @@ extension SeriesSite {
     let (unit, clock) = (try lifetimeUnit(), lifetimeClock)
     // `drop table` refuses a table to which a stream writes, so that one stays until the stream is dropped.
     func end(of table: SeriesTable) -> Int64? {
-      guard table.options.ttlDays > 0, table.family != nil || !network.isTarget(table.store) else { return nil }
+      guard table.options.ttlDays > 0, !table.isLifetimeInactive, table.family != nil || !network.isTarget(table.store)
+      else { return nil }
       return table.lifetimeStart?.clampedSum(table.options.ttlDays.clampedProduct(unit))
     }
     func isDue(_ table: SeriesTable) -> Bool { end(of: table) ?? .max <= clock }

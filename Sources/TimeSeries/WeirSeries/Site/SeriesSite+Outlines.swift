@@ -2,7 +2,7 @@ import WeirRuntime
 
 extension SeriesSite {
   package func outlines() throws -> [TimeSeriesOutline] {
-    try withLock(on: .all) {
+    try withLock(on: .all, locksHome: false) {
       try databases.map { database in
         // A row count tells about the rows, so tables that the user may not read are left out.
         let readable = database.members.filter { (try? require(.read, toAllOf: $0)) != nil }

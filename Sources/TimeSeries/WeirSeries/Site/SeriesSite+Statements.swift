@@ -63,10 +63,19 @@ extension SeriesSite: TimeSeriesStatements {
     _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
     if statement.usesTable { session.adoptLocalZone() }
+    guard !statement.setsTimeZone else {
+      // It opens no database.
+      return try lock.withLock {
+        try requireNoCall(isChange: false)
+        if session.isPortable { try requirePortable(statement, in: session) }
+        return try StatementRun(self, session, variables).run(statement)
+      }
+    }
     let values: InsertValues? = if case .insert(let insert) = statement.kind { InsertValues(insert) } else { nil }
-    let needed = values.map { scope(of: $0.targets.compactMap(\.name), in: session) }
-    return try withLock(on: needed ?? scope(of: statement, in: session), reads: values == nil) {
-      if !statement.onlyReads { try requireNoCall(isChange: !statement.setsTimeZone) }
+    let inserted = values.map { scope(of: $0.targets.compactMap(\.name), in: session) }
+    let needed: SeriesLock.Scope = inserted ?? scope(of: statement, in: session)
+    return try withLock(on: needed, reads: values == nil, locksHome: !statement.onlyReads) {
+      if !statement.onlyReads { try requireNoCall() }
       if session.isPortable { try requirePortable(statement, in: session) }
       if let values {
         try InsertRun(StatementRun(self, session, variables).following(statement.legacy), values).run()
@@ -159,7 +168,7 @@ extension SeriesSite: TimeSeriesStatements {
   ) throws -> QueryContext {
     let origin = query.hints.contains(SelectStatement.commonTableHint) ? query.commonTables.first?.query : nil
     let inherited = try origin.map { try readPrecision(of: $0, in: session) }
-    return try withLock(on: scope(of: query.sourceNames, in: session).forReading) {
+    return try withLock(on: scope(of: query.sourceNames, in: session).forReading, locksHome: false) {
       try awaitSourcesOfVirtualTables()
       return try lock.reading {
         if session.isPortable { try requirePortable(query.statement, in: session) }
@@ -237,13 +246,18 @@ extension SeriesSite: TimeSeriesStatements {
 
   package func feed(_ name: String, _ hasRemoved: Bool, inUTC: Bool, in session: SessionContext) throws -> Table? {
     guard let written = QualifiedName(text: name), written.parts.count < 3 else { return nil }
+    func source(_ name: QualifiedName) -> SeriesSource? {
+      let database = database(name.qualifiers.first?.seriesText ?? session.timeSeriesDatabase ?? "")
+      return database?.table(name.last.seriesText).map { SeriesSource($0, name: nil) }
+        ?? database?.superTable(name.last.seriesText).map { SeriesSource($0, name: nil) }
+    }
+    let exists: Bool = try withLock(on: .all, locksHome: false) {
+      topic(named: name) != nil || source(written.quoted) != nil || source(written) != nil
+    }
+    guard exists else { return nil }
+    // A feed gets only the writes of its own process, so that has to be the writer.
     return try withLock(on: .all) {
       try requireNoCall(isChange: false)
-      func source(_ name: QualifiedName) -> SeriesSource? {
-        let database = database(name.qualifiers.first?.seriesText ?? session.timeSeriesDatabase ?? "")
-        return database?.table(name.last.seriesText).map { SeriesSource($0, name: nil) }
-          ?? database?.superTable(name.last.seriesText).map { SeriesSource($0, name: nil) }
-      }
       let zone: TimeZone? = inUTC ? nil : zone(of: session)
       // A table or topic that is spelled so comes before the table that SQL would mean.
       let exact = source(written.quoted)
@@ -267,7 +281,10 @@ extension SeriesSite: TimeSeriesStatements {
   private func everything(of name: QualifiedName, in session: SessionContext) throws -> SelectStatement {
     var query = query(of: name)
     let scope = scope(of: [name], in: session).forReading
-    if case .family = try withLock(on: scope, { try lock.reading { try tableOrFamily(name, in: session) } }) {
+    let found: Found = try withLock(on: scope, locksHome: false) {
+      try lock.reading { try tableOrFamily(name, in: session) }
+    }
+    if case .family = found {
       query.items.append(SelectItem(expression: Expression(.quotedColumn(SeriesSource.tableName))))
     }
     return query
@@ -294,7 +311,7 @@ extension SeriesSite: TimeSeriesStatements {
 
   /// The finest `precision(of:in:)` among the queries of a union, for a caller without the lock.
   func readPrecision(of query: SelectStatement, in session: SessionContext) throws -> TimePrecision {
-    try withLock(on: scope(of: query.sourceNames, in: session).forReading, reads: false) {
+    try withLock(on: scope(of: query.sourceNames, in: session).forReading, reads: false, locksHome: false) {
       lock.reading { query.unitedQueries.map { precision(of: $0, in: session) }.max() ?? TimePrecision.milliseconds }
     }
   }

@@ -59,7 +59,7 @@ package final class SeriesSite: @unchecked Sendable {
   var isRead = false
   /// Whether records of the journal run again.
   var isRepeating = false
-  /// With `--read-only`: how far the journal of the other process has been read.
+  /// Without the lock of the home: how far the journal of the other process has been read.
   var reading = SeriesJournal.Reading()
   /// Whether replay has refused a database: see `SeriesSite+Damage`.
   var hasRefusedDatabases = false
@@ -81,8 +81,10 @@ package final class SeriesSite: @unchecked Sendable {
   var streamBytesMax = Int.max
   /// Whether streams have input from the journal for which they have written nothing yet.
   var awaitsFirstOutput = false
-  /// With `--read-only`: the stores that streams of this process have written to.
+  /// Without the lock of the home: the stores that streams of this process have written to.
   var locallyWritten: Set<ObjectIdentifier> = []
+  /// The notices that were given without the lock of the home.
+  let followerNotices: Mutex<Set<String>> = Mutex([])
   /// Grows when a table or database is dropped.
   var dropCount = 0
   /// Grows when the columns of a view may have changed.
@@ -144,9 +146,11 @@ package final class SeriesSite: @unchecked Sendable {
   }
 
   /// Runs a statement, after what the streams owe by the clock.
-  /// - Parameter reads: whether it sees what streams write. Those may put off their output until then.
+  /// - Parameters:
+  ///   - reads: whether it sees what streams write. Those may put off their output until then.
+  ///   - locksHome: false for a statement that changes no file, and so can run beside another process.
   func withLock<Value: ~Copyable>(
-    on scope: SeriesLock.Scope, reads: Bool = true, _ body: () throws -> Value
+    on scope: SeriesLock.Scope, reads: Bool = true, locksHome: Bool = true, _ body: () throws -> Value
   ) throws -> Value {
     if !reads, hasHome, let round = WriteRound.ofTask {
       try round.willChange(self)
@@ -162,7 +166,7 @@ package final class SeriesSite: @unchecked Sendable {
         hasFeeds = depth == 0 && network.hasHadFeeds
       }
       if isCalling { return try body() }
-      try openJournal()
+      try openJournal(locksHome: locksHome)
       now = site.host.clock.wallNanoseconds()
       if hasFunctionWaits, depth == 1 { checkFunctionWaits() }
       try settleBeforeExpiry()
@@ -231,7 +235,7 @@ package final class SeriesSite: @unchecked Sendable {
   func isKnown(_ name: String, isModule: () -> Bool = { false }) -> Bool {
     lock.withLock {
       // The statement that names the database tells what is wrong.
-      do { if depth == 0 { try readNames(isModule: isModule) } } catch { return !isModule() }
+      do { if depth == 0 { try openJournal(locksHome: false) } } catch { return !isModule() }
       return isListed(name)
     }
   }

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirLog
 import WeirRuntime
@@ -7,22 +8,29 @@ import WeirTables
 
 // Opening restores the image of the journal and applies the effects after it. It runs no statement and no script code.
 extension SeriesSite {
-  /// Reads the journal of the home directory, once. With `--read-only`, and while another site of this process writes
-  /// it, it reads the records that are new.
+  /// Reads the journal of the home directory, once. Without the lock of the home, and while another site of this
+  /// process writes the journal, it follows it: each call reads the records that are new, and changes no file.
+  /// - Parameter locksHome: whether to take the lock, if there is a journal.
   /// - Throws: `.io` for a damaged journal, and when another process has the directory; `.memory`. The file is
   ///   unchanged then, and the next call tries again.
-  func openJournal() throws {
+  func openJournal(locksHome: Bool = true) throws {
     if hasRefusedDatabases { retryRefusedDatabases() }
     guard !site.isClosed else { throw KernelError(.runtime, "the time-series databases are closed") }
     guard journal == nil, let home else { return }
     if home.isReadOnly { return try followJournal(home) }
-    guard !isRead, try SeriesJournal.exists(in: directory(home), on: home.disk) else { return }
-    _ = try home.open()
-    guard !reading.hasBegun || depth <= 1, JournalOwners.take(home, for: self) else { return try followJournal(home) }
-    if reading.hasBegun {
-      forgetReading()
-      attempts = nil
+    guard !isRead else { return }
+    guard try SeriesJournal.exists(in: directory(home), on: home.disk) else {
+      // The directory may have been removed since the last statement.
+      if reading.hasBegun { try followJournal(home) }
+      return
     }
+    if locksHome { _ = try home.open() }
+    guard home.isLocked, !reading.hasBegun || depth <= 1, JournalOwners.take(home, for: self) else {
+      return try followJournal(home)
+    }
+    // A follower has run no recovery, and may have computed output of its own.
+    if reading.hasBegun { forgetReading() }
+    attempts = nil
     isRead = true
     do {
       try suspendingStreamsForRoom {
@@ -63,16 +71,6 @@ extension SeriesSite {
     }
   }
 
-  /// Reads the journal to look a name up. A script that only uses a module must neither take the lock of the data
-  /// directory nor fail for it, so it reads as with `--read-only`.
-  func readNames(isModule: () -> Bool) throws {
-    guard journal == nil, let home, !site.isClosed, !home.isReadOnly, !home.isLocked,
-      try SeriesJournal.exists(in: directory(home), on: home.disk)
-    else { return try openJournal() }
-    // A statement on a database reports why the directory cannot be locked.
-    if isModule() || (try? home.open()) == nil { try followJournal(home) } else { try openJournal() }
-  }
-
   /// Repeats an opening that lacks memory: without the large states of streams, then without any.
   private func suspendingStreamsForRoom(_ open: () throws -> Void) throws {
     defer { streamBytesMax = .max }
@@ -105,7 +103,10 @@ extension SeriesSite {
         if try SeriesJournal.isReplaced(since: reading, in: directory(home), on: home.disk) { forgetReading() }
         var position = reading
         try replaying(home) { try SeriesJournal.look(in: directory(home), on: home.disk, &position, replay) }
-        if !reading.hasBegun { try openSegments(named: position, home) }
+        if !reading.hasBegun {
+          try openSegments(named: position, home)
+          if !home.isReadOnly, !home.isLocked { MirrorBoard.expectSources(of: streams, at: self) }
+        }
         reading = position
         return
       } catch {
@@ -201,7 +202,7 @@ extension SeriesSite {
     replayedHeadBytesMax += flushes.heads.bytes
   }
 
-  /// With `--read-only` a query may need output that the writer has not computed yet. From then on this process
+  /// In a follower, a query may need output that the writer has not computed yet. From then on this process
   /// computes the rows of that table itself, and its children may have other ordinals than the records have.
   private func applyBesideLocalOutput(_ effects: [SeriesEffect]) throws {
     if case .stream(let number, .published) = effects.first, let stream = network.stream(numbered: number),
@@ -225,7 +226,12 @@ extension SeriesSite {
     if attempts?.holdsStreams == true, !streams.contains(where: \.awaitsResume) { attempts?.release() }
   }
 
-  func tell(_ text: String) { site.settings.notify("weir: \(text)") }
+  /// Gives a notice. A follower replays the journal again, at the latest at its first write, and then repeats none.
+  func tell(_ text: String) {
+    let isFollowing: Bool = hasHome && !site.hasHomeLock
+    guard followerNotices.withLock({ isFollowing ? $0.insert(text).inserted : $0.remove(text) == nil }) else { return }
+    site.settings.notify("weir: \(text)")
+  }
 }
 
 // MARK: Streams and views

@@ -32,7 +32,9 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
     session.adoptLocalZone()
     let own = SessionFactory.engineHelper(of: session, output: SilentOutput())
     (self.session, self.name, scope) = (own, name, site.scope(of: [name], in: own))
-    let found = try site.withLock(on: scope) { [site] in try site.tableOrFamily(name, in: own, for: .describe) }
+    let found = try site.withLock(on: scope, locksHome: false) { [site] in
+      try site.tableOrFamily(name, in: own, for: .describe)
+    }
     target = found
     nodeID = "table:\(found.database.name).\(found.name)"
   }
@@ -60,6 +62,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
 
   package func columnShape() throws -> TableSnapshot {
     let target = try site.lock.withLock(on: scope) {
+      if site.journal == nil, site.depth == 0 { try site.openJournal(locksHome: false) }
       try findTarget()
       return self.target
     }
@@ -202,6 +205,8 @@ extension SeriesWriter: InstantTarget {
 extension SeriesWriter: PositionedTable {
   package func position(of writer: UInt64) throws -> WritePosition? {
     let key: UInt64 = try site.lock.withLock(on: scope) {
+      // A pipeline decides by its position what it writes.
+      if site.journal == nil, site.depth == 0 { try site.openJournal() }
       try findTarget()
       return site.writer(writer, of: target.path)
     }

@@ -20,7 +20,8 @@ extension StatementRun {
       switch (found, change) {
       case (_, .options(let written)):
         let options = try options(written, over: found.options)
-        if options != found.options { try site.commit([.setOptions(found.path, options)]) }
+        let setsTTL: Bool = written.contains { $0.keyword?.text.lowercased() == "ttl" }
+        try site.commit(try site.effects(giving: options, to: found, setsTTL: setsTTL))
       case (.table(let table), .setTags(let settings)): try site.commit(try tagEffects(settings, of: table))
       case (.table(let table), _) where table.family == nil:
         try site.commit(try changes(change, of: found.altered).map { .alter(SeriesPath(table), $0) })

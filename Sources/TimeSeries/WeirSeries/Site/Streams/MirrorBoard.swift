@@ -87,8 +87,11 @@ final class MirrorBoard: SiteService, @unchecked Sendable {
     var hasResumed: Bool = false
     for entry in entries.withLock({ $0 }) {
       let wasPersisted: Bool = entry.volatileSource.map(MirrorLink.isDurable) == true
-      guard wasPersisted || !entry.isTried && (entry.link.isWide || series.site.shared.isTable(entry.link.source))
-      else { continue }
+      // A wide table gets new rows only from a process that has the lock.
+      func hasSource() -> Bool {
+        entry.link.isWide ? series.site.hasHomeLock : series.site.shared.isTable(entry.link.source)
+      }
+      guard wasPersisted || !entry.isTried && hasSource() else { continue }
       var isClaimed: Bool = false
       change(entry.link) { present in
         isClaimed = !present.isTried || wasPersisted && present.volatileSource.take() != nil
@@ -110,6 +113,8 @@ final class MirrorBoard: SiteService, @unchecked Sendable {
       session.principal.identity.user = owner
     }
     return try session.enterFromOutside {
+      // The mirror is about to be written.
+      try series.open()
       let isRead: Bool = series.lock.withLock(on: .all) {
         series.streams.contains { $0.source.isAttached && $0.source.table.map(SeriesPath.init) == link.path }
       }

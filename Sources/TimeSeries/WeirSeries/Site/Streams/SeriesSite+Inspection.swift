@@ -18,7 +18,7 @@ extension SeriesSite {
   }
 
   func lateRows(_ name: String, in session: SessionContext) throws -> Table {
-    try withLock(on: .all) {
+    try withLock(on: .all, locksHome: false) {
       let stream = try stream(named: name, in: session)
       let late = (stream.core.windows?.newestLateRows ?? []) + Array(stream.untreated.newest)
       let precision = stream.source.source.precision
@@ -35,7 +35,7 @@ extension SeriesSite {
   }
 
   func notices(_ name: String, in session: SessionContext) throws -> Table {
-    try withLock(on: .all) {
+    try withLock(on: .all, locksHome: false) {
       let stream = try stream(named: name, in: session)
       let messages = Array((stream.core as? EventStreamCore)?.messages.newest ?? [])
       let precision = stream.source.source.precision
@@ -57,7 +57,7 @@ extension SeriesSite {
   }
 
   func verify(_ name: String, in session: SessionContext) throws -> Table {
-    try withLock(on: .all) {
+    try withLock(on: .all, locksHome: false) {
       let stream = try stream(named: name, in: session)
       // The comparison looks rows of the target up by their numbers.
       let store = stream.target.store

@@ -53,7 +53,7 @@ final class TopicReader: TopicSource, @unchecked Sendable {
 
 extension SeriesSite {
   package func log(ofTopic name: String, group: String, in session: SessionContext) throws -> (any TopicSource)? {
-    guard hasHome else { return nil }
+    guard hasHome, try withLock(on: .all, locksHome: false, { topic(named: name) != nil }) else { return nil }
     return try withLock(on: .all) {
       try requireNoCall(isChange: false)
       // A table of that name comes first, as in `feed`.

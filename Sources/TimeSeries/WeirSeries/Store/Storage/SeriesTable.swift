@@ -16,8 +16,10 @@ package final class SeriesTable {
   /// One for each of `tagColumns`.
   var tags: [Scalar]
   var options = TableOptions()
-  /// The time from which `ttl` counts; nil until a process with `enableRetention` has had the table.
+  /// The time from which `ttl` counts; nil for a table of an earlier release, until a process writes the journal.
   var lifetimeStart: Int64?
+  /// Whether the `ttl` drops nothing until it is set again: see `RetentionUpgrade`.
+  var isLifetimeInactive = false
   /// The children of a super table share theirs.
   let store: RowStore
   private var ownColumns: [SeriesColumn]

@@ -4,7 +4,7 @@ import WeirLog
 final class TableLifetimes {
   /// The instant from which a `ttl` counts. The numbers are a part of the stored format.
   enum Rule: UInt8 {
-    /// No table is dropped, and new tables get no `SeriesTable.lifetimeStart`.
+    /// Only in journals of earlier releases: no table is dropped, and new tables get no `SeriesTable.lifetimeStart`.
     case off
     case sinceCreation
     /// `ttlChangeOnWrite`
@@ -15,6 +15,10 @@ final class TableLifetimes {
   var rule = Rule.off
   /// Whether `rule` is that of this process's settings.
   var isAdopted = false
+  /// Whether the journal has a `LifetimeChange.inactive`.
+  var isUpgraded = false
+  /// Whether the process has looked for inactive tables to give a notice.
+  var hasReportedInactive = false
   /// By database, the time at which its tables are examined next, in nanoseconds since 1970.
   var checks: [String: Int64] = [:]
   /// The earliest of `checks`; `.min` until the rule is adopted.
@@ -24,6 +28,7 @@ final class TableLifetimes {
 
   func reset() {
     rule = .off
+    isUpgraded = false
     isAdopted = false
     checks = [:]
     nextCheck = .min
@@ -37,10 +42,13 @@ enum LifetimeChange {
   case rule(TableLifetimes.Rule, start: Int64)
   /// In an image: the start of each of `SeriesDatabase.tables`, with `.min` for none.
   case starts(database: String, [Int64])
+  /// The result of the `RetentionUpgrade`: the tables whose `ttl` is inactive. Since format 12.
+  case inactive([SeriesPath])
 }
 
 extension LifetimeChange: SavedState {
   private static let startsKind = UInt8.max
+  private static let inactiveKind = UInt8.max - 1
 
   func save(_ encoder: inout ByteEncoder) {
     switch self {
@@ -51,6 +59,10 @@ extension LifetimeChange: SavedState {
       encoder.add(Self.startsKind)
       encoder.add(database)
       encoder.add(words: starts)
+    case .inactive(let paths):
+      encoder.add(Self.inactiveKind)
+      encoder.add(UInt64(paths.count))
+      for name in paths.flatMap({ [$0.database, $0.name] }) { encoder.add(name) }
     }
   }
 
@@ -59,6 +71,10 @@ extension LifetimeChange: SavedState {
     let kind = try decoder.number(UInt8.self)
     if kind == Self.startsKind {
       self = .starts(database: try decoder.text(), try decoder.words())
+    } else if kind == Self.inactiveKind {
+      var paths: [SeriesPath] = []
+      for _ in 0..<(try decoder.count()) { paths.append(SeriesPath(try decoder.text(), try decoder.text())) }
+      self = .inactive(paths)
     } else if let rule = TableLifetimes.Rule(rawValue: kind) {
       self = .rule(rule, start: try decoder.number())
     } else {

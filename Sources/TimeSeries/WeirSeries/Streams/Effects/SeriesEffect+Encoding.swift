@@ -12,6 +12,8 @@ extension SeriesEffect: SavedState {
     case lifetimes = 32
     /// Since format 11.
     case positions = 40
+    /// Since format 12.
+    case inactiveLifetimes = 48
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -47,7 +49,7 @@ extension SeriesEffect: SavedState {
       begin(.setOptions, path.database, path.name)
       options.save(&encoder)
     case .lifetimes(let change):
-      begin(.lifetimes)
+      if case .inactive = change { begin(.inactiveLifetimes) } else { begin(.lifetimes) }
       change.save(&encoder)
     case .setTags(let path, let values):
       begin(.setTags, path.database, path.name)
@@ -104,7 +106,7 @@ extension SeriesEffect: SavedState {
     case .alter: self = .alter(try path(), try SchemaChange(saved: &decoder))
     case .setTags: self = .setTags(try path(), try decoder.scalars())
     case .setOptions: self = .setOptions(try path(), try TableOptions(saved: &decoder))
-    case .lifetimes: self = .lifetimes(try LifetimeChange(saved: &decoder))
+    case .lifetimes, .inactiveLifetimes: self = .lifetimes(try LifetimeChange(saved: &decoder))
     case .insert: self = .insert(try JournalRows(&decoder))
     case .addSegments: self = .addSegments(try path(), try decoder.states(), lastTimes: try decoder.words())
     case .delete: self = .delete(try path(), try decoder.states())
