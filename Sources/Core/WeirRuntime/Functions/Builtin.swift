@@ -480,6 +480,7 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   /// The declaration keeps it, so that a call counts no reference.
   let scalarForm: Unmanaged<ScalarForm>?
   private let changesFirstArgument: Bool
+  override var returnsChangedArgument: Bool { changesFirstArgument }
 
   package init(_ declaration: Builtin) {
     self.declaration = declaration

@@ -40,11 +40,16 @@ package class Function: HeapObject, @unchecked Sendable {
     preconditionFailure("invoke is not overridden in \(type(of: self))")
   }
 
+  /// Whether it is a built-in that changes its first argument, which is then its result.
+  var returnsChangedArgument: Bool { false }
+
   /// The result of a call for a client or a host program. `append!` returns its table, but not one with rows on disk,
   /// because each append would read them all.
   package func answer(_ result: consuming Cell) -> Cell {
-    guard let table = result.table, table.retainsRows, changesArguments, table.hasRowsOnDisk else { return result }
-    return .missing
+    guard let table = result.table, table.retainsRows, returnsChangedArgument, table.hasRowsOnDisk else {
+      return result
+    }
+    return .void
   }
 
   package func copiedForAssignment() -> Cell { .function(self) }

@@ -13,6 +13,8 @@ package final class PartialFunction: Function, @unchecked Sendable {
   private let targetRunsScript: Bool
   package override var changesArguments: Bool { targetChangesArguments }
   private let targetChangesArguments: Bool
+  override var returnsChangedArgument: Bool { targetReturnsChangedArgument }
+  private let targetReturnsChangedArgument: Bool
   /// In the order of the parameters of `target`; `Cell.missing` is a hole that a call fills, `Cell.useDefault` a
   /// parameter kept at its default.
   private let bound: ArgumentSlab
@@ -34,6 +36,7 @@ package final class PartialFunction: Function, @unchecked Sendable {
     targetCell = .function(target)
     targetRunsScript = target.runsScript
     targetChangesArguments = target.changesArguments
+    targetReturnsChangedArgument = target.returnsChangedArgument
     let parameters = PartialFunction.remaining(target.parameters, bound)
     super.init(name: "", parameters: parameters, isAggregate: target.isAggregate)
   }
