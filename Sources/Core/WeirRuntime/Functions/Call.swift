@@ -111,7 +111,8 @@ extension Call {
     guard RetainedRowScope.isInUse else { return false }
     for index in 0..<count where arguments[index].isHeap && (index > 0 || !changingFirst) {
       if arguments[index].table?.retainsRows == true { return true }
-      if !changingFirst, arguments[index].tuple != nil || arguments[index].heapKind == .dictionary { return true }
+      guard !changingFirst else { continue }
+      if arguments[index].tuple != nil || arguments[index].dictionary?.valueType == .any { return true }
     }
     return false
   }

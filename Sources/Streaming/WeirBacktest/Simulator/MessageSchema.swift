@@ -43,7 +43,7 @@ final class MessageSchema {
   /// - Throws: `.shape` and `.type` for a message that does not fit.
   func columns(of call: borrowing Call) throws -> [Vector] {
     let problem: String = "must be a table or a tuple with the columns \(shape.names.joined(separator: ", "))"
-    if let rows = call[1].table?.memorySnapshot {
+    if let rows = try call[1].table?.snapshotForQuery() {
       let named: [Int] = shape.names.compactMap(rows.columnIndex)
       if named.count == shape.names.count { return named.map { rows.columns[$0] } }
       guard rows.columns.count == shape.columns.count else { throw call.invalid(1, problem) }

@@ -11,7 +11,7 @@ struct EventSchema: Sendable {
   init(_ call: borrowing Call) throws {
     let place = call.index(of: "eventSchema")
     if let table = call[place].table {
-      types = try EventSchema.types(in: table.memorySnapshot)
+      types = try EventSchema.types(in: table.snapshot)
     } else {
       let values = try call.members(place)
       types = try (0..<values.count).map { index in
