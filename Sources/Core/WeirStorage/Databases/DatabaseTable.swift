@@ -86,6 +86,8 @@ package final class DatabaseTable: HeapObject, Sendable {
       guard !database.isDropped, name != nil, let next = try database.followVersion(of: number, known: known),
         !Set(next.definition.columns.map(\.identity)).isDisjoint(with: known.definition.columns.map(\.identity))
       else { return close() }
+      // A writer adds a value to the levels before its rows, so the levels must not be older than the version.
+      try database.refresh()
       // An unchanged version stays, because earlier readers keep its files only through its objects.
       if hasLock ? next.encoded != known.encoded : next.number != known.number || next.stamp != known.stamp {
         version.withLock { $0 = next }

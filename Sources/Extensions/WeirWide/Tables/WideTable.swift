@@ -275,7 +275,10 @@ final class WideTable: @unchecked Sendable {
   /// Makes the writes of this process durable; with `includesOlder` also those that a killed process has left.
   func sync(includesOlder: Bool = false) throws {
     // Their records are written again.
-    if includesOlder { try WideStore.requireWritable(home) }
+    if includesOlder {
+      try WideStore.requireWritable(home)
+      _ = try home.open()
+    }
     try lock.withLock {
       let indices = includesOlder ? Array(shards.indices) : unsynced.sorted()
       defer { unsynced = unsynced.filter { shards[$0].hasUnsyncedRecords } }
