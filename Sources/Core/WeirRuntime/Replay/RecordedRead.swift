@@ -52,7 +52,7 @@ package final class RecordedRead {
       if !isQuery, table.isPrivate { otherTables.append(present().columns) }
       return nil
     }
-    if isQuery, table.retainsRows { return try earlierRows(of: table, present()) }
+    if isQuery, table.retainingSink?.keepsFirstRow == true { return try earlierRows(of: table, present()) }
     note(store)
     return nil
   }

@@ -6,6 +6,8 @@
 package protocol RetainingSink: ChangeSink {
   /// Whether the table has been given no limit for its rows in memory. It never changes.
   var showsRetainedRows: Bool { get }
+  /// Whether the table has the same first row after a restart, which `preCache` would move.
+  var keepsFirstRow: Bool { get }
   /// The offset of the table's first row on disk. Retention moves it.
   var firstRetainedOffset: Int { get }
   /// The rows before this offset may leave the memory in the change that the calling task makes.

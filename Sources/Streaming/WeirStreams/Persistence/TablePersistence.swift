@@ -135,6 +135,7 @@ final class TablePersistence: ChangeSink, RowLog, PositionedTable {
 
 extension TablePersistence: RetainingSink {
   var showsRetainedRows: Bool { options.showsRetainedRows }
+  var keepsFirstRow: Bool { options.preCachedRows == nil }
 
   var firstRetainedOffset: Int {
     max(files.offsets.lowerBound, options.preCachedRows.map { files.firstNewOffset - $0 } ?? 0)
