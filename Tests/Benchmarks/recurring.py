@@ -125,6 +125,8 @@ def serve(binary: str, event: Event, deadline: float) -> Iterator[Life]:
         stack.callback(session.close)
         if event.has_logins:
             log_in(session, "admin")
+        # The server closes a connection that stays without a first request.
+        session.run("")
         yield Life(Server(process.pid, ports, session), folder, tls, stack)
 
 
