@@ -307,7 +307,7 @@ package final class DatabaseCatalog: Sendable {
   /// The databases in the home directory, as scripts name them, in alphabetical order.
   package func directories() throws -> [String] { try states().map(\.directory) }
 
-  /// The same with their manifests, which are nil where they are damaged.
+  /// The databases with their manifests, which are nil where they are damaged.
   func states() throws -> [(directory: String, state: DatabaseState?)] {
     try lock.withLock {
       try onDisk {

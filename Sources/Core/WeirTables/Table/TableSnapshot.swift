@@ -102,7 +102,7 @@ package struct TableSnapshot: Sendable {
     }
   }
 
-  /// The same rows for another table.
+  /// Returns these rows for another table.
   func copied(_ copyOfColumn: (Vector) throws -> Vector) rethrows -> TableSnapshot {
     var copy = self
     copy.columns = try columns.map(copyOfColumn)

@@ -78,7 +78,7 @@ final class WideTable: @unchecked Sendable {
     }
   }
 
-  /// The same for a write, which takes the lock of the home.
+  /// Runs a write under the lock of the table, and first takes the lock of the home.
   private func changing<Value>(_ body: () throws -> Value) throws -> Value {
     try lock.withLock {
       if !isOwned {
